@@ -13,6 +13,21 @@ const UNION_KEYWORDS: [&str; 2] = ["anyOf", "oneOf"];
 /// The most alternatives that one schema is split into. Each union in an `allOf` multiplies their number.
 const MAX_ALTERNATIVES: usize = 1024;
 
+/// Returns the subschema of `root` that the value of a `$ref` points to. `None` for an external or unknown target.
+pub(in crate::package) fn resolve_ref<'s>(root: &'s Json, reference: &Json) -> Option<&'s Json> {
+    let pointer = local_pointer(reference)?;
+    root.pointer(&percent_encoding::percent_decode_str(pointer).decode_utf8_lossy())
+}
+
+/// Returns the subschema of `root` that the value of a `$ref` points to, without decoding escapes such as `%20`.
+pub(in crate::package) fn resolve_undecoded_ref<'s>(root: &'s Json, reference: &Json) -> Option<&'s Json> {
+    root.pointer(local_pointer(reference)?)
+}
+
+fn local_pointer(reference: &Json) -> Option<&str> {
+    reference.as_str()?.strip_prefix('#')
+}
+
 /// A subschema and the document that its references point into.
 #[derive(Clone, Copy)]
 struct Subschema<'s> {
@@ -86,10 +101,7 @@ impl<'s> SchemaCursor<'s> {
         }
         self.0.push(part);
 
-        if let Some(reference) = part.schema["$ref"].as_str()
-            && let Some(pointer) = reference.strip_prefix('#')
-            && let Some(target) = part.root.pointer(&percent_encoding::percent_decode_str(pointer).decode_utf8_lossy())
-        {
+        if let Some(target) = resolve_ref(part.root, &part.schema["$ref"]) {
             self.add(part.with_schema(target));
         }
 

@@ -7,7 +7,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_hosts::tool::Tool;
 use serde_json::Value as Json;
 
-use super::cursor::SchemaCursor;
+use super::cursor::{SchemaCursor, resolve_ref};
 use super::keywords::{
     EQUALITY, KEYWORDS, Keyword, Position, RENAMED_FROM, REPLACES, Section, ValueType, as_list, describe_places,
 };
@@ -195,7 +195,8 @@ impl<'s> KeywordChecker<'s> {
                 "$ref" => {
                     // Definitions that refer to each other have too many paths to follow them all.
                     let field = self.fields.first().copied();
-                    let target = self.resolve(value).filter(|&target| self.followed.insert((target, field, position)));
+                    let target =
+                        resolve_ref(self.root, value).filter(|&target| self.followed.insert((target, field, position)));
                     self.visit_all(target, location, position);
                 }
                 _ => self.check(keyword, value, location, position),
@@ -223,11 +224,6 @@ impl<'s> KeywordChecker<'s> {
             self.visit(schema, &location.property(name), position);
             self.fields.pop();
         }
-    }
-
-    fn resolve(&self, reference: &Json) -> Option<&'s Json> {
-        let pointer = reference.as_str()?.strip_prefix('#')?;
-        self.root.pointer(&percent_encoding::percent_decode_str(pointer).decode_utf8_lossy())
     }
 
     fn check(&mut self, name: &str, value: &Json, location: &SchemaLocation<'_>, position: Position) {

@@ -8,6 +8,7 @@ use serde_json::{Map, Value as Json};
 use super::SchemaLocation;
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
+use crate::package::rules::resolve_ref;
 
 /// The maximum number of subschemas to merge for one document. An attribute takes two, or four with a `$ref`, so a
 /// provider needs several gigabytes for a type of this size.
@@ -29,7 +30,7 @@ pub(super) struct FlatSchema {
 /// Flattens the schemas of one document.
 pub(super) struct SchemaDocument<'d> {
     /// The base for resolving references.
-    root: &'d Json,
+    pub root: &'d Json,
     /// The number of subschemas merged so far. A definition counts once for each path that leads to it.
     merges: Cell<usize>,
 }
@@ -83,7 +84,8 @@ impl<'d> SchemaDocument<'d> {
             if enclosing_refs.iter().any(|enclosing| enclosing == reference) {
                 flat.recursive = true;
             } else {
-                let target = self.resolve_ref(reference).map_err(|error| location.error(error))?;
+                let target = resolve_ref(self.root, &schema["$ref"])
+                    .ok_or_else(|| location.error(reference_error(reference)))?;
                 flat.followed.push(reference.to_owned());
                 let nested_refs = [enclosing_refs, &[reference.to_owned()]].concat();
                 self.merge_schema(target, &nested_refs, flat, location)?;
@@ -104,14 +106,6 @@ impl<'d> SchemaDocument<'d> {
             }
         }
         Ok(())
-    }
-
-    pub(super) fn resolve_ref(&self, reference: &str) -> Result<&Json, SchemaErrorKind> {
-        let Some(pointer) = reference.strip_prefix('#') else {
-            return Err(SchemaErrorKind::ForeignReference(reference.to_owned()));
-        };
-        let pointer = percent_encoding::percent_decode_str(pointer).decode_utf8_lossy();
-        self.root.pointer(&pointer).ok_or_else(|| SchemaErrorKind::UnknownReference(reference.to_owned()))
     }
 
     /// Removes null from `type`, `enum`, `anyOf` and `oneOf`, and sets `nullable`.
@@ -152,6 +146,15 @@ impl<'d> SchemaDocument<'d> {
             return Ok(());
         }
         Ok(())
+    }
+}
+
+/// Returns the reason why `reference` has no target.
+fn reference_error(reference: &str) -> SchemaErrorKind {
+    if reference.starts_with('#') {
+        SchemaErrorKind::UnknownReference(reference.to_owned())
+    } else {
+        SchemaErrorKind::ForeignReference(reference.to_owned())
     }
 }
 

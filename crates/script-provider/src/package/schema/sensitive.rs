@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 use super::flatten::SchemaDocument;
 use super::shape::{Property, Shape};
 use crate::package::names::snake_case;
+use crate::package::rules::resolve_ref;
 
 /// JSON Schema's own keyword and its variants. They hide a value, but do not keep it out of the state.
 pub(in crate::package) const WRITE_ONLY_KEYWORDS: [&str; 3] = ["writeOnly", "x-write-only", "x-writeOnly"];
@@ -41,7 +42,7 @@ impl SchemaDocument<'_> {
         for (keyword, value) in schema.as_object().into_iter().flatten() {
             is_sensitive |= match (keyword.as_str(), value, &mut *shape) {
                 ("$ref", Json::String(reference), shape) if visited.insert((reference.clone(), is_dynamic)) => {
-                    self.resolve_ref(reference).is_ok_and(|target| self.visit(target, shape, visited))
+                    resolve_ref(self.root, value).is_some_and(|target| self.visit(target, shape, visited))
                 }
                 ("properties", Json::Object(fields), shape @ Shape::Object(_)) => {
                     fields.iter().fold(false, |found, (name, field)| found | self.mark_field(name, field, shape))
@@ -92,7 +93,7 @@ impl SchemaDocument<'_> {
             return true;
         }
 
-        let target = schema["$ref"].as_str().and_then(|reference| self.resolve_ref(reference).ok());
+        let target = resolve_ref(self.root, &schema["$ref"]);
         let parts = schema.as_object().into_iter().flatten().flat_map(|(keyword, value)| subschemas(keyword, value));
         depth > 0 && parts.chain(target).any(|part| self.holds_objects(part, depth - 1))
     }

@@ -4,6 +4,8 @@ use jsonschema::ValidationError;
 use jsonschema::error::{TypeKind, ValidationErrorKind as Kind};
 use serde_json::Value as Json;
 
+use crate::package::rules::resolve_undecoded_ref;
+
 /// Describes a violation, as text that follows the property name. `schema` is the root document. The field names of a
 /// `sensitive` value are omitted.
 pub(super) fn describe_violation(error: &ValidationError<'_>, schema: &Json, sensitive: bool) -> String {
@@ -137,8 +139,8 @@ fn describe_alternatives(error: &ValidationError<'_>, schema: &Json) -> String {
 /// Returns a short description of a schema, or an empty string if it is too complex.
 fn describe_schema(branch: &Json, schema: &Json) -> String {
     // Follow at most one reference, so that a cycle cannot cause infinite recursion.
-    if let Some(reference) = branch.get("$ref").and_then(Json::as_str) {
-        return match reference.strip_prefix('#').and_then(|pointer| schema.pointer(pointer)) {
+    if branch["$ref"].is_string() {
+        return match resolve_undecoded_ref(schema, &branch["$ref"]) {
             Some(target) if target.get("$ref").is_none() => describe_schema(target, schema),
             _ => String::new(),
         };

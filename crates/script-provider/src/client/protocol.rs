@@ -177,7 +177,7 @@ pub(crate) struct ModifyPlanRequest {
 /// The operation that is planned for an object.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum PlanType {
+pub enum PlanType {
     /// The object will be created.
     Create,
     /// The object will be updated.
@@ -255,15 +255,19 @@ pub(crate) struct CallRequest {
     pub arguments: Vec<Json>,
 }
 
+/// A batch of function calls.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "EvaluateParams")]
 pub(crate) struct EvaluateRequest {
     /// The calls to evaluate.
     #[schemars(with = "Vec<SchemaFunctionCall>")]
     pub calls: Vec<CallRequest>,
 }
 
+/// An object that was stored with an older `stateVersion`.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "MigrateStateParams")]
 pub(crate) struct MigrateStateRequest {
     /// The stored props and outputs, as one object.
     #[schemars(with = "Members")]

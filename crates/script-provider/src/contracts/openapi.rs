@@ -6,8 +6,9 @@ use serde_json::{Map, Value, json};
 use super::http_types::{
     Create, Created, Delete, Failure, Health, ModifyPlan, Opened, PlanChanges, Progress, Read, Renewed, Update, Updated,
 };
-use super::package_types::{EvaluateParams, Evaluated, MigrateStateParams, Migrated};
+use super::package_types::{Evaluated, Migrated};
 use super::types::{ConfigureParams, Nothing, PropsParams};
+use crate::client::protocol::{EvaluateRequest, MigrateStateRequest};
 use crate::package::Description;
 
 pub(super) fn document() -> Value {
@@ -47,11 +48,11 @@ pub(super) fn document() -> Value {
         responses.no_content("204", "The plan is unchanged");
         responses.no_content("404", "The script does not implement plan modification");
     });
-    paths.add::<MigrateStateParams>("/migrate-state", "Migrates stored state to the current schema", |responses| {
+    paths.add::<MigrateStateRequest>("/migrate-state", "Migrates stored state to the current schema", |responses| {
         responses.json::<Migrated>("200", "The migrated attributes");
         responses.no_content("404", "The script has no migration");
     });
-    paths.add::<EvaluateParams>(
+    paths.add::<EvaluateRequest>(
         "/evaluate",
         "Calls the default and equality functions declared in the schema",
         |responses| {

@@ -5,16 +5,6 @@ use serde_json::Value;
 
 use super::types::{Diagnostic, Members};
 
-/// An object that was stored with an older `stateVersion`.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
-pub struct MigrateStateParams {
-    /// The stored props and outputs, as one object.
-    pub attributes: Members,
-    /// The `stateVersion` that they were stored with.
-    pub from_version: u32,
-}
-
 /// The result of a migration.
 #[derive(JsonSchema)]
 pub struct Migrated {
@@ -22,13 +12,6 @@ pub struct Migrated {
     pub attributes: Option<Members>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
-}
-
-/// A batch of function calls.
-#[derive(JsonSchema)]
-pub struct EvaluateParams {
-    /// The calls to evaluate.
-    pub calls: Vec<SchemaFunctionCall>,
 }
 
 /// A call to a default or equality function.

@@ -1,11 +1,14 @@
 //! Request and response types of the JSON-RPC contract. They only generate schemas: at run time, user values are
 //! converted field by field.
 //!
-//! The OpenRPC documents take the params of script methods from the types that denobridge sends.
+//! The OpenRPC documents take the params of script methods from the types that denobridge sends. Only the OpenAPI
+//! document uses [`ConfigureParams`] and [`PropsParams`].
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::Value;
 use std::borrow::Cow;
+
+pub use crate::client::protocol::PlanType;
 
 /// A free-form object.
 pub struct Members;
@@ -224,18 +227,6 @@ pub struct Done {
     pub done: Option<bool>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
-}
-
-/// The operation that is planned for an object.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "lowercase")]
-pub enum PlanType {
-    /// The object will be created.
-    Create,
-    /// The object will be updated.
-    Update,
-    /// The object will be deleted.
-    Delete,
 }
 
 /// Modifications to the plan. `noChanges`, then `requiresReplacement`, take precedence. Diagnostics always apply.

@@ -4,14 +4,17 @@
 //! request through the provider's [`ScriptRunner`] and converts errors to diagnostics.
 
 mod call;
+pub(crate) mod change_detection;
 pub(crate) mod configuration;
 mod denied_commands;
 pub(crate) mod diagnostics;
 pub(crate) mod interrupt;
+pub(crate) mod leases;
+pub(crate) mod ownership;
 mod package_methods;
 pub(crate) mod permission;
 pub(crate) mod protocol;
-mod resource_type;
+pub(crate) mod resource_type;
 pub(crate) mod response;
 pub(crate) mod revision;
 pub(crate) mod runtime;
@@ -29,6 +32,7 @@ use std::sync::LazyLock;
 use denobridge_core::cty::{Type, Value};
 
 pub(crate) use call::ScriptCall;
+pub(crate) use change_detection::DETECT_WRITE_ONLY_CHANGES;
 pub(crate) use diagnostics::{ScriptMethod, ZOD_ISSUE_SUMMARY, display_location, truncate_path};
 pub(crate) use resource_type::ResourceType;
 pub(crate) use runtime::{ScriptRunner, SharedScript};

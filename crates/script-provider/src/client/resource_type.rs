@@ -1,8 +1,10 @@
 //! The names by which users refer to a resource type.
 
+use denobridge_core::well_known::PLUGIN_NAME;
 use denobridge_hosts::tool::Tool;
 
-use crate::generic::{PROVIDER_NAME, RESOURCE};
+/// Terraform's name of the generic resource.
+pub(crate) const GENERIC_RESOURCE: &str = "denobridge_resource";
 
 /// A resource type in both tools' spellings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,12 +22,12 @@ pub(crate) struct ResourceType {
 impl ResourceType {
     /// Returns the type of the generic resource.
     pub(crate) fn generic() -> Self {
-        let package = PROVIDER_NAME.to_owned();
-        Self { terraform: RESOURCE.to_owned(), package, pulumi: "Script".to_owned(), former: Vec::new() }
+        let package = PLUGIN_NAME.to_owned();
+        Self { terraform: GENERIC_RESOURCE.to_owned(), package, pulumi: "Script".to_owned(), former: Vec::new() }
     }
 
     pub(crate) fn is_generic(&self) -> bool {
-        self.terraform == RESOURCE
+        self.terraform == GENERIC_RESOURCE
     }
 
     /// Returns the name by which the users of `tool` know the type.

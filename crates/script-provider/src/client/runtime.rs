@@ -1,6 +1,6 @@
 //! Runs the scripts of a configured provider: the process pool, log forwarding and per-script caches.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::panic::RefUnwindSafe;
 use std::path::Path;
 use std::sync::{Arc, Weak};
@@ -14,13 +14,13 @@ use parking_lot::Mutex;
 use serde_json::Value as Json;
 
 use super::Script;
+use super::change_detection::ChangeDetection;
 use super::interrupt::InterruptGrace;
+use super::leases::LeaseTable;
+use super::ownership::records::Records;
+use super::ownership::{HostState, Ownership};
 use super::settings::Settings;
 use super::{configuration, revision, traffic};
-use crate::generic::resource::imported_modules::ModuleCache;
-use crate::lifecycle::ephemeral::LeaseTable;
-use crate::lifecycle::recovery::{HostState, Ownership, Records};
-use crate::lifecycle::write_only::ChangeDetection;
 use denobridge_deno::call_record::CallRecord;
 use denobridge_deno::command::Location;
 use denobridge_deno::dev_tools::DevTools;
@@ -234,6 +234,9 @@ const MUTATING_METHODS: [&str; 7] = ["create", "update", "delete", "open", "rene
 
 /// A file's modification time and size.
 pub(crate) type FileVersion = (SystemTime, u64);
+
+/// The module digests of each version of a script, so that the script's resources share one run of `deno info`.
+type ModuleCache = tokio::sync::Mutex<HashMap<(ScriptSpec, Option<FileVersion>), BTreeMap<String, String>>>;
 
 impl ScriptRunner {
     /// Returns `true` if the Deno settings are unknown, so that no script can run.

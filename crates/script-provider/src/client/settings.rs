@@ -8,9 +8,9 @@ use denobridge_core::cty::{self, Value};
 use denobridge_core::hinted::Hinted;
 
 use super::attribute;
+use super::change_detection::ChangeDetection;
 use super::configuration;
 use super::interrupt::{InterruptGrace, has_terminal};
-use crate::lifecycle::write_only::ChangeDetection;
 use denobridge_deno::install::ReleaseSource;
 use denobridge_deno::limits::setting;
 use denobridge_deno::{

@@ -55,7 +55,7 @@ pub(super) struct Match {
     pub key: Option<serde_json::Map<String, serde_json::Value>>,
     /// With this format, an entry whose ID agrees with its stored key owns only that ID.
     #[schemars(rename = "keyFormat")]
-    pub key_format: Option<crate::lifecycle::recovery::KeyFormat>,
+    pub key_format: Option<crate::client::ownership::key::KeyFormat>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }

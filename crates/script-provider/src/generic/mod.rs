@@ -33,9 +33,9 @@ use denobridge_framework::{BuildError, ConfigureContext, ProviderBuilder};
 use crate::client::UnconfiguredRunner;
 use crate::client::settings::{self, version_conflict_warning};
 
+pub use crate::client::ownership::HostState;
 pub use crate::client::runtime::{HintProvider, Runtime};
 pub use crate::client::traffic;
-pub use crate::lifecycle::recovery::HostState;
 pub use resource::ScriptResource;
 
 // A package's provider has the same settings.
@@ -44,7 +44,7 @@ pub(crate) use schema::{permission_attributes as permissions_schema, provider as
 /// The provider's name, which prefixes all its type names.
 pub const PROVIDER_NAME: &str = denobridge_core::well_known::PLUGIN_NAME;
 /// Terraform's name of the resource, and of the list resource that finds its objects.
-pub const RESOURCE: &str = "denobridge_resource";
+pub const RESOURCE: &str = crate::client::resource_type::GENERIC_RESOURCE;
 /// Terraform's name of the data source.
 pub const DATA_SOURCE: &str = "denobridge_datasource";
 /// Terraform's name of the ephemeral resource.

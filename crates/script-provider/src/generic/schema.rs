@@ -5,8 +5,9 @@ use std::sync::Arc;
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Attribute, Block, Description, DescriptionKind, Nesting, Schema};
 
+use crate::client::DETECT_WRITE_ONLY_CHANGES;
 use crate::lifecycle::object::WRITE_ONLY_VERSION;
-use crate::lifecycle::write_only::{self, DETECT_WRITE_ONLY_CHANGES};
+use crate::lifecycle::write_only;
 use denobridge_deno::limits::setting;
 
 fn with_description(mut attribute: Attribute, text: &str) -> Attribute {

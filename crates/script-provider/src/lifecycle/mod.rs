@@ -35,7 +35,7 @@ pub(crate) use defaults::{needs_update, planned_defaults};
 pub(crate) use extra_fields::ExtraFields;
 pub(crate) use plan::PlanResponse;
 pub(crate) use private_data::PRIVATE;
-pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
+pub(crate) use write_only::copy_hashes;
 
 pub(crate) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Outcome {
     recovery::forget_records(context, script, &request.state);

@@ -10,8 +10,7 @@ use denobridge_core::schema::{Attribute, Block};
 use denobridge_framework::{PlanEdit, PlanModifier, PrivateData};
 use serde_json::{Value as Json, json};
 
-use super::DETECT_WRITE_ONLY_CHANGES;
-use crate::client::{attribute, values};
+use crate::client::{DETECT_WRITE_ONLY_CHANGES, attribute, values};
 
 /// The attribute whose change is a change of the write-only props. It increments unless the user sets it.
 pub(crate) const WRITE_ONLY_VERSION: &str = "write_only_props_version";

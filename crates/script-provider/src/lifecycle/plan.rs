@@ -16,7 +16,9 @@ use super::{ExtraFields, PRIVATE, defaults, outside_changes, partial_create, unk
 use crate::client::protocol::{ModifyPlanRequest, Origin, PlanType};
 use crate::client::response::Response;
 use crate::client::runtime::file_version;
-use crate::client::{Scope, Script, ScriptCall, ScriptMethod, ScriptRunner, attribute, values};
+use crate::client::{
+    DETECT_WRITE_ONLY_CHANGES, Scope, Script, ScriptCall, ScriptMethod, ScriptRunner, attribute, values,
+};
 
 /// The edits of a script since the last apply. A typed resource only reports new write-only props.
 #[derive(Default)]
@@ -434,7 +436,7 @@ fn keep_prior_props(plan: &mut PlanEdit, edits: &ScriptEdits) {
     plan.set("props", attribute(plan.prior(), "props").clone());
 
     let is_script_edited = edits.has_new_code || !edits.attributes.is_empty();
-    let write_only_attributes = [WRITE_ONLY_VERSION, write_only::DETECT_WRITE_ONLY_CHANGES];
+    let write_only_attributes = [WRITE_ONLY_VERSION, DETECT_WRITE_ONLY_CHANGES];
     let is_write_only_edited = write_only_attributes.into_iter().any(|name| is_attribute_changed(plan, name));
 
     if !is_script_edited && !is_write_only_edited && !partial_create::is_marked(&plan.private) {

@@ -19,11 +19,9 @@ use sha2::{Digest as _, Sha256};
 use super::object::WRITE_ONLY_VERSION;
 use super::private_data::{PRIVATE, SaltedHash};
 use crate::client::attribute;
+use crate::client::change_detection::ChangeDetection;
 use crate::client::runtime::ScriptRunner;
 use crate::client::values;
-
-/// The attribute, of the provider and of a resource, that switches change detection on or off.
-pub(crate) const DETECT_WRITE_ONLY_CHANGES: &str = "detect_write_only_changes";
 
 /// The description of the version attribute in schemas.
 pub(crate) const VERSION_DESCRIPTION: &str = "The version of the write-only values. If set, only its change counts as \
@@ -40,25 +38,6 @@ pub(crate) enum ChangeStatus {
     Unchanged,
     Changed,
     Unknown,
-}
-
-/// Whether a changed write-only value causes an update.
-#[derive(Clone, Copy)]
-pub(crate) enum ChangeDetection {
-    On,
-    Off,
-    Unknown,
-}
-
-impl ChangeDetection {
-    /// Returns the setting in a provider's or resource's configuration, if it is set.
-    pub(crate) fn from_config(config: &Value) -> Option<Self> {
-        let setting = attribute(config, DETECT_WRITE_ONLY_CHANGES);
-        if !setting.is_known() {
-            return Some(Self::Unknown);
-        }
-        setting.as_bool().map(|on| if on { Self::On } else { Self::Off })
-    }
 }
 
 /// Returns the version that the user has set, which may be unknown.

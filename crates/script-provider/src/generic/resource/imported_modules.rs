@@ -3,7 +3,7 @@
 //! A create or an update stores the digests of the script's local modules in the private data. A plan only hashes those
 //! files again, so it does not need Deno to resolve the imports.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use denobridge_core::Diagnostic;
@@ -13,10 +13,9 @@ use denobridge_framework::{Context, PlanEdit, PlanKind, PrivateData};
 use denobridge_process::files::without_dots;
 use reqwest::Url;
 use sha2::{Digest as _, Sha256};
-use tokio::sync::Mutex;
 
 use super::script_digest::{self, DETECT_SCRIPT_CHANGES};
-use crate::client::runtime::{FileVersion, file_version};
+use crate::client::runtime::file_version;
 use crate::client::{Script, attribute};
 use crate::lifecycle::PRIVATE;
 use denobridge_deno::ScriptSpec;
@@ -30,11 +29,8 @@ const RESOLVE_TIMEOUT: Duration = Duration::from_secs(30);
 const DIGEST_BYTES: usize = 8;
 
 /// The digest of each local module, by its URL relative to the script.
-#[derive(Clone, Default)]
-pub(crate) struct ImportedModules(BTreeMap<String, String>);
-
-/// The modules of each version of a script, so that the script's resources share one run of `deno info`.
-pub(crate) type ModuleCache = Mutex<HashMap<(ScriptSpec, Option<FileVersion>), ImportedModules>>;
+#[derive(Default)]
+pub(super) struct ImportedModules(BTreeMap<String, String>);
 
 impl ImportedModules {
     /// Reads the current modules of the object's script. The result is empty if change detection is off.
@@ -57,9 +53,9 @@ impl ImportedModules {
         let key = (script.spec.clone(), file_version(&script.spec));
         let mut cache = script.runner.imported_modules.lock().await;
         if !cache.contains_key(&key) {
-            cache.insert(key.clone(), Self::resolve(&script.spec).await.unwrap_or_default());
+            cache.insert(key.clone(), Self::resolve(&script.spec).await.unwrap_or_default().0);
         }
-        cache.get(&key).cloned()
+        cache.get(&key).cloned().map(Self)
     }
 
     async fn resolve(spec: &ScriptSpec) -> Option<Self> {

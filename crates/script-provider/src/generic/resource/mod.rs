@@ -1,7 +1,7 @@
 //! `denobridge_resource`: a resource whose lifecycle a script manages.
 
 pub(super) mod identity;
-pub(crate) mod imported_modules;
+mod imported_modules;
 mod plan;
 mod script_digest;
 mod takeover;

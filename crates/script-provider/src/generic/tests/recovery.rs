@@ -9,7 +9,7 @@ use denobridge_test_support::deno;
 use serde_json::{Value as Json, json};
 
 use super::{GenericOptions, ProviderFixture, RESOURCE, Runtime, attribute, provider};
-use crate::lifecycle::recovery::FixedState;
+use crate::client::ownership::FixedState;
 
 /// Returns a provider whose script finds the object `found`.
 async fn with_existing_object(adopted_types: &str, plan: Json) -> ProviderFixture {

@@ -1,6 +1,5 @@
 //! Opens, renews and closes an ephemeral resource.
 
-mod leases;
 mod renewal;
 
 use denobridge_core::cty::Value;
@@ -16,10 +15,9 @@ use serde_json::Value as Json;
 
 use super::object::props_json;
 use super::private_data::{Entry, PRIVATE};
+use crate::client::leases::LeaseTable;
 use crate::client::protocol::{CloseRequest, OpenRequest, RenewRequest};
 use crate::client::{Scope, Script, ScriptMethod};
-
-pub(crate) use leases::LeaseTable;
 
 pub(crate) fn open_failure(diagnostics: impl Into<Diagnostics>) -> OpenResult {
     OpenResult { diagnostics: diagnostics.into(), ..OpenResult::default() }

@@ -5,13 +5,9 @@
 //!
 //! Each create is also recorded in a file. [`resume`] decides what the next run does about an unfinished record.
 
-mod key;
 mod messages;
 mod overwrite;
-mod ownership;
 mod recording;
-mod records;
-mod replacements;
 mod resume;
 mod search;
 
@@ -28,23 +24,17 @@ use denobridge_framework::erased::{Create, Update};
 use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData};
 use denobridge_hosts::tool::Tool;
 
-use self::ownership::{Claim, Owner};
 use self::resume::{Resumption, Subject};
 use self::search::{Found, Match, search};
 use super::apply::Attempt;
 use super::object::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION};
 use super::{PRIVATE, apply, defaults, write_only};
 use crate::client::diagnostics::append_note;
+use crate::client::ownership::{Claim, Owner};
 use crate::client::{Script, ScriptMethod, ZOD_ISSUE_SUMMARY, attribute};
 
-pub(crate) use key::KeyFormat;
 pub(crate) use messages::may_adopt_warning;
 pub(crate) use overwrite::Restore;
-#[cfg(test)]
-pub(crate) use ownership::FixedState;
-pub use ownership::HostState;
-pub(crate) use ownership::Ownership;
-pub(crate) use records::Records;
 pub(crate) use search::{Comparison, UnreadableProp};
 
 pub(crate) const ADOPT_VARIABLE: &str = "DENOBRIDGE_ADOPT";

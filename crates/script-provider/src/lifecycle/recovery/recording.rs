@@ -8,7 +8,7 @@ use denobridge_deno::object_id::CreateObserver;
 use parking_lot::Mutex;
 
 use super::messages;
-use super::records::{Record, RecordKey, Records};
+use crate::client::ownership::records::{Record, RecordKey, Records};
 
 /// The record of one create, from before its first write until its result.
 pub(in crate::lifecycle) struct Recording {

@@ -8,12 +8,12 @@ use denobridge_deno::lifecycle::{Finds, Lifecycle};
 use denobridge_framework::Context;
 use denobridge_hosts::tool::Tool;
 
-use super::ownership::Owner;
 use super::recording::Recording;
-use super::records::{Record, RecordKey, digest};
 use super::search::{Found, Match, inspect, search};
 use super::{Comparison, ensure_adoptable, messages};
 use crate::client::Script;
+use crate::client::ownership::Owner;
+use crate::client::ownership::records::{Record, RecordKey, digest};
 use crate::lifecycle::object::props_json;
 
 /// The entry of `DENOBRIDGE_ADOPT` that stands for the objects of all recorded creates.

@@ -8,7 +8,7 @@ use denobridge_framework::{Context, PrivateData};
 use serde::Deserialize as _;
 use serde_json::Value as Json;
 
-use super::key::{Key, KeyFormat};
+use crate::client::ownership::key::{Key, KeyFormat};
 use crate::client::protocol::{FindRequest, ModifyPlanRequest, PlanType};
 use crate::client::{Scope, Script, attribute, values};
 use crate::lifecycle::object::{self, STATE_ATTRIBUTES, props_json, write_only_json};

@@ -12,8 +12,8 @@ use denobridge_sdk_gen::{ComponentKind, native};
 use serde_json::Value as Json;
 
 use super::ComponentName;
-use crate::client::values;
-use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, write_only};
+use crate::client::{DETECT_WRITE_ONLY_CHANGES, values};
+use crate::lifecycle::write_only;
 use crate::package::ProviderError;
 use crate::package::edition::keeps_declared_names;
 use crate::package::error::SchemaErrorKind;

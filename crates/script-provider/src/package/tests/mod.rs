@@ -35,8 +35,8 @@ use denobridge_framework::host::{Host, HostOptions, Plan, ResourceHost, Resource
 use serde_json::{Value as Json, json};
 
 use super::{PackageScript, ProviderError, ScriptPackage, provider};
+use crate::client::ownership::FixedState;
 use crate::generic::{GenericOptions, Runtime};
-use crate::lifecycle::recovery::FixedState;
 use denobridge_process::children::{Watcher, WatcherProgram};
 use denobridge_test_support::deno;
 

@@ -5,6 +5,7 @@ use denobridge_core::planning::mark_sensitive;
 use denobridge_framework::PrivateData;
 
 use super::{TypedResource, attribute, hidden_values};
+use crate::client::DETECT_WRITE_ONLY_CHANGES;
 use crate::lifecycle::{self, PRIVATE, object};
 use crate::package::component::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use crate::package::rules::{strip_pending_fields, with_readable_nested_defaults, with_static_defaults};
@@ -95,7 +96,7 @@ impl TypedResource {
         let attributes = [
             ("props", layout.script_props(&marked, &omitted)),
             ("write_only_props", layout.write_only_props(&marked)),
-            (lifecycle::DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(config)),
+            (DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(config)),
             (object::WRITE_ONLY_VERSION, layout.configured_version(config)),
         ];
         let config = object::new(attributes);

@@ -28,8 +28,7 @@ use super::renames::{
     RENAMES_VARIABLE, dynamic_content, matching_alternatives, normalize, object_variants, undeclared_keys,
 };
 use super::timeouts::TIMEOUTS;
-use crate::client::{attribute, values};
-use crate::lifecycle::DETECT_WRITE_ONLY_CHANGES;
+use crate::client::{DETECT_WRITE_ONLY_CHANGES, attribute, values};
 use crate::package::names::snake_case;
 use crate::package::schema::{Property, Shape};
 

@@ -10,9 +10,9 @@ use denobridge_framework::{Context, PlanEdit, PlanKind, PrivateData};
 use super::super::diagnostics;
 use super::super::layout::WRITE_ONLY_VERSION;
 use super::{TypedResource, attribute, hidden_values};
-use crate::client::{ScriptMethod, values};
+use crate::client::{DETECT_WRITE_ONLY_CHANGES, ScriptMethod, values};
 use crate::lifecycle::plan::{ScriptEdits, plan_with_script, plan_writes};
-use crate::lifecycle::{self, DETECT_WRITE_ONLY_CHANGES, PRIVATE, PlanResponse, object, write_only_plan};
+use crate::lifecycle::{self, PRIVATE, PlanResponse, object, write_only_plan};
 use crate::package::rules::{
     Comparator, Planner, SchemaNode, merge_outputs, visible_part, with_fallback, with_preserved_values,
 };

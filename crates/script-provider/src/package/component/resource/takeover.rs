@@ -12,8 +12,8 @@ use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use super::super::script::has_unknown_settings;
 use super::read::into_warning;
 use super::{TypedResource, attribute, hidden_values};
-use crate::client::ScriptMethod;
-use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, PRIVATE, takeover, write_only};
+use crate::client::{DETECT_WRITE_ONLY_CHANGES, ScriptMethod};
+use crate::lifecycle::{PRIVATE, takeover, write_only};
 use crate::package::rules::{Comparator, Planner, SchemaNode, visible_part, with_fallback};
 
 /// The result of adopting the configured props.

@@ -23,7 +23,7 @@ const MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Identifies the creates that are equal.
 #[derive(Clone)]
-pub(super) struct RecordKey {
+pub(crate) struct RecordKey {
     /// The hash of the project, the type and the settings.
     pub scope: String,
     /// The hash of the configured props.
@@ -33,14 +33,14 @@ pub(super) struct RecordKey {
 }
 
 /// Returns a short hash of several texts.
-pub(super) fn digest(parts: &[&str]) -> String {
+pub(crate) fn digest(parts: &[&str]) -> String {
     hex::encode(&Sha256::digest(serde_json::json!(parts).to_string())[..12])
 }
 
 /// The content of a record.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Entry {
+pub(crate) struct Entry {
     /// The start of the create, in seconds since 1970.
     time: u64,
     pub id: Option<String>,
@@ -52,7 +52,7 @@ pub(super) struct Entry {
 
 /// The record of one create.
 #[derive(Clone)]
-pub(super) struct Record {
+pub(crate) struct Record {
     path: PathBuf,
     pub entry: Entry,
 }
@@ -68,7 +68,7 @@ impl Record {
     }
 
     /// Appends the entry. After a failure, the record is removed, because its earlier content could cause an adoption.
-    pub(super) fn save(&self, is_durable: bool) -> io::Result<()> {
+    pub(crate) fn save(&self, is_durable: bool) -> io::Result<()> {
         let write = || {
             let mut file = File::options().append(true).create(true).open(&self.path)?;
             file.write_all(format!("\n{}", serde_json::json!(self.entry)).as_bytes())?;
@@ -77,18 +77,18 @@ impl Record {
         write().inspect_err(|_| self.remove())
     }
 
-    pub(super) fn remove(&self) {
+    pub(crate) fn remove(&self) {
         // A file that remains expires.
         let _ = fs::remove_file(&self.path);
     }
 
     /// Returns `true` if the create has sent the same props as the one with `key`.
-    pub(super) fn has_props_of(&self, key: &RecordKey) -> bool {
+    pub(crate) fn has_props_of(&self, key: &RecordKey) -> bool {
         self.part(2) == key.sent
     }
 
     /// Marks the record, so that the next run proceeds.
-    pub(super) fn mark_told(mut self) {
+    pub(crate) fn mark_told(mut self) {
         // A failure removes the record, which has the same effect.
         self.entry.told = true;
         let _ = self.save(false);
@@ -120,7 +120,7 @@ pub(crate) struct Records {
     /// The records whose errors the tool has yet to print.
     stopped: Mutex<Vec<Record>>,
     has_warned: AtomicBool,
-    pub(super) replacements: Replacements,
+    pub(crate) replacements: Replacements,
 }
 
 impl Default for Records {
@@ -146,38 +146,38 @@ impl Records {
     }
 
     /// Records the start of a create.
-    pub(super) fn begin(&self, key: &RecordKey) -> io::Result<Record> {
+    pub(crate) fn begin(&self, key: &RecordKey) -> io::Result<Record> {
         let record = Record { path: self.new_path(key)?, entry: Entry { time: now(), ..Entry::default() } };
         record.save(false).map(|()| record)
     }
 
     /// Remembers that the tool has received a record's ID.
-    pub(super) fn add_answered(&self, record: Record) {
+    pub(crate) fn add_answered(&self, record: Record) {
         self.answered.lock().push(record);
     }
 
     /// Remembers that a create has stopped because of a record. The stop only counts if the tool is not killed.
-    pub(super) fn add_stopped(&self, record: Record) {
+    pub(crate) fn add_stopped(&self, record: Record) {
         self.stopped.lock().push(record);
     }
 
     /// Returns `false` once the tool has been killed. It then cannot store a result.
-    pub(super) fn is_tool_running(&self) -> bool {
+    pub(crate) fn is_tool_running(&self) -> bool {
         inspect::parent_id() == self.tool && self.tool.and_then(inspect::start_time).is_some()
     }
 
     /// Returns `true` if other processes have left records. Otherwise, no key needs to be computed.
-    pub(super) fn has_earlier(&self) -> bool {
+    pub(crate) fn has_earlier(&self) -> bool {
         !self.earlier().lock().is_empty()
     }
 
     /// Returns `true` if any record may have an ID.
-    pub(super) fn has_ids(&self) -> bool {
+    pub(crate) fn has_ids(&self) -> bool {
         self.has_earlier() || !self.answered.lock().is_empty()
     }
 
     /// Returns the records that ended processes have left for a key. Those with an unanswered ID come first.
-    pub(super) fn interrupted(&self, key: &RecordKey) -> Vec<Record> {
+    pub(crate) fn interrupted(&self, key: &RecordKey) -> Vec<Record> {
         let mut records = self.earlier().lock().clone();
         records.retain(|record| (record.part(0), record.part(1)) == (&key.scope, &key.configured));
         records.retain(|record| self.has_ended(record));
@@ -189,13 +189,13 @@ impl Records {
     }
 
     /// Takes a record over for one create. Returns `None` if another create was first.
-    pub(super) fn claim(&self, key: &RecordKey, record: Record) -> Option<Record> {
+    pub(crate) fn claim(&self, key: &RecordKey, record: Record) -> Option<Record> {
         let path = self.new_path(key).ok()?;
         fs::rename(&record.path, &path).ok().map(|()| Record { path, ..record })
     }
 
     /// Removes the records of an object that the tool has shown to know.
-    pub(super) fn forget(&self, scope: &str, id: &str) {
+    pub(crate) fn forget(&self, scope: &str, id: &str) {
         for records in [self.earlier(), &self.answered] {
             let is_known = |record: &mut Record| record.entry.id.as_deref() == Some(id) && record.part(0) == scope;
             records.lock().extract_if(.., is_known).for_each(|record| record.remove());
@@ -220,7 +220,7 @@ impl Records {
     }
 
     /// Returns `true` once.
-    pub(super) fn is_first_warning(&self) -> bool {
+    pub(crate) fn is_first_warning(&self) -> bool {
         !self.has_warned.swap(true, Ordering::Relaxed)
     }
 

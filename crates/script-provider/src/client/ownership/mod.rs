@@ -1,5 +1,9 @@
 //! Looks up the owner of an existing object in the host's state, and among the objects that this process has handled.
 
+pub(crate) mod key;
+pub(crate) mod records;
+mod replacements;
+
 use std::collections::{HashMap, HashSet};
 use std::panic::RefUnwindSafe;
 use std::path::{Path, PathBuf};
@@ -16,9 +20,9 @@ use parking_lot::Mutex;
 use serde_json::Value as Json;
 use tokio::sync::{OnceCell, RwLock, RwLockReadGuard};
 
-use super::key::Key;
-use super::records::{Records, digest};
-use crate::client::Script;
+use self::key::Key;
+use self::records::{Records, digest};
+use super::Script;
 
 /// How many objects with its ID a new one is compared with. With a constant ID, the reads would grow quadratically.
 const MAX_COMPARED: usize = 10;
@@ -45,7 +49,7 @@ pub trait HostState: Send + Sync + RefUnwindSafe {
 }
 
 /// The owner of an existing object.
-pub(super) enum Owner {
+pub(crate) enum Owner {
     /// The object is lost.
     Nobody,
     /// An entry of the state that this create replaces.
@@ -58,7 +62,7 @@ pub(super) enum Owner {
 
 /// A step that this process has taken with an object. The state may not show it yet.
 #[derive(Clone, PartialEq, Eq)]
-pub(super) enum Claim {
+pub(crate) enum Claim {
     /// A plan has announced its adoption for the resource with this URN. Terraform sends no address.
     Announced(Option<String>),
     /// It was created or adopted.
@@ -69,7 +73,7 @@ pub(super) enum Claim {
 /// The owners that one provider configuration knows.
 pub(crate) struct Ownership {
     host: Option<Arc<dyn HostState>>,
-    pub(super) records: Arc<Records>,
+    pub(crate) records: Arc<Records>,
     /// The provider's settings, without their secrets.
     settings: String,
     stored: OnceCell<Result<Vec<StoredObject>, Hinted>>,
@@ -107,7 +111,7 @@ impl Ownership {
     }
 
     /// Returns the hash that the records of a script's creates share, or `None` if they are not recorded.
-    pub(super) fn scope(&self, call: &Call, script: &Script) -> Option<String> {
+    pub(crate) fn scope(&self, call: &Call, script: &Script) -> Option<String> {
         let project = self.host.as_ref()?.project(call)?;
         let resource_type = script.resource_type.as_ref()?;
 
@@ -116,7 +120,7 @@ impl Ownership {
     }
 
     /// Returns the attributes of the script's entries that have this ID.
-    pub(super) async fn stored_attributes(&self, script: &Script, id: &str) -> Vec<Json> {
+    pub(crate) async fn stored_attributes(&self, script: &Script, id: &str) -> Vec<Json> {
         let Some(host) = &self.host else { return Vec::new() };
 
         let entries = host.read_attributes(id).await.into_iter();
@@ -124,7 +128,7 @@ impl Ownership {
     }
 
     /// Returns the owner of the object `id`. The first call reads the state.
-    pub(super) async fn owner(&self, call: &Call, script: &Script, id: &str) -> Result<Owner, Hinted> {
+    pub(crate) async fn owner(&self, call: &Call, script: &Script, id: &str) -> Result<Owner, Hinted> {
         let read = call.cancellation().run_until_cancelled(self.stored_objects(call));
         read.await.ok_or_else(|| Hinted::new("the call was cancelled"))??;
 
@@ -135,7 +139,7 @@ impl Ownership {
     }
 
     /// Returns the owner without waiting for running creates. Ignores Ctrl-C, so that a finished create can call it.
-    pub(super) async fn current_owner(&self, call: &Call, script: &Script, id: &str) -> Result<Owner, Hinted> {
+    pub(crate) async fn current_owner(&self, call: &Call, script: &Script, id: &str) -> Result<Owner, Hinted> {
         match self.claims.lock().get(&key(script, id)) {
             None | Some(Claim::Announced(_)) => {}
             Some(claim) => return Ok(Owner::Process(claim.clone())),
@@ -150,7 +154,7 @@ impl Ownership {
     }
 
     /// Returns the ID under which the state has the object with this `id` and `key`.
-    pub(super) async fn stored_id(&self, call: &Call, script: &Script, id: String, key: &Key<'_>) -> String {
+    pub(crate) async fn stored_id(&self, call: &Call, script: &Script, id: String, key: &Key<'_>) -> String {
         // `owner` reports an unreadable state.
         let Some(Ok(stored)) = call.cancellation().run_until_cancelled(self.stored_objects(call)).await else {
             return id;
@@ -180,7 +184,7 @@ impl Ownership {
     }
 
     /// Records a claim, and returns the previous one.
-    pub(super) fn claim(&self, script: &Script, id: &str, claim: Claim) -> Option<Claim> {
+    pub(crate) fn claim(&self, script: &Script, id: &str, claim: Claim) -> Option<Claim> {
         if claim == Claim::Deleted {
             self.created.lock().remove(&key(script, id));
         }
@@ -188,7 +192,7 @@ impl Ownership {
     }
 
     /// Records a new object, and returns the earlier ones that have its ID.
-    pub(super) fn record_creation(&self, script: &Script, id: &str, object: &Value) -> Vec<Value> {
+    pub(crate) fn record_creation(&self, script: &Script, id: &str, object: &Value) -> Vec<Value> {
         let mut created = self.created.lock();
         let objects = created.entry(key(script, id)).or_default();
 
@@ -199,7 +203,7 @@ impl Ownership {
     }
 
     /// Records that a plan announces an adoption. Returns `false` if another resource was first.
-    pub(super) fn announce(&self, call: &Call, script: &Script, id: &str) -> bool {
+    pub(crate) fn announce(&self, call: &Call, script: &Script, id: &str) -> bool {
         let claim = Claim::Announced(call.subject().map(str::to_owned));
         let mut claims = self.claims.lock();
 
@@ -211,12 +215,12 @@ impl Ownership {
     }
 
     /// Returns `true` once for each script.
-    pub(super) fn is_first_warning(&self, script: &Script) -> bool {
+    pub(crate) fn is_first_warning(&self, script: &Script) -> bool {
         self.warned.lock().insert(script.spec.script.clone())
     }
 
     /// Marks a create as running, until the guard is dropped.
-    pub(super) async fn begin_create(&self) -> RwLockReadGuard<'_, ()> {
+    pub(crate) async fn begin_create(&self) -> RwLockReadGuard<'_, ()> {
         self.creates.read().await
     }
 }

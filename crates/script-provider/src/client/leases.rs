@@ -29,17 +29,17 @@ struct LeaseState {
 
 impl LeaseTable {
     /// Returns the script's private data, if a renewal replaced it.
-    pub(super) fn latest_data(&self, key: &str) -> Option<Json> {
+    pub(crate) fn latest_data(&self, key: &str) -> Option<Json> {
         self.0.lock().get(key)?.data.clone()
     }
 
     /// Records an opened resource, and holds `pin` until the resource is closed.
-    pub(super) fn record_open(&self, key: &str, pin: Option<PinGuard>) {
+    pub(crate) fn record_open(&self, key: &str, pin: Option<PinGuard>) {
         self.0.lock().insert(key.to_owned(), LeaseState { _pin: pin, ..LeaseState::default() });
     }
 
     /// Records a successful renewal and any new private data.
-    pub(super) fn record_renewal(&self, key: &str, data: Option<Json>) {
+    pub(crate) fn record_renewal(&self, key: &str, data: Option<Json>) {
         let mut leases = self.0.lock();
         let lease = leases.entry(key.to_owned()).or_default();
         lease.failure = Diagnostics::new();
@@ -49,7 +49,7 @@ impl LeaseTable {
     }
 
     /// Records the warnings of a renewal. They replace earlier ones with the same summary, so that none pile up.
-    pub(super) fn record_warnings(&self, key: &str, warnings: &Diagnostics) {
+    pub(crate) fn record_warnings(&self, key: &str, warnings: &Diagnostics) {
         let mut leases = self.0.lock();
         let stored = &mut leases.entry(key.to_owned()).or_default().warnings;
         stored.retain(|earlier| warnings.iter().all(|warning| warning.summary != earlier.summary));
@@ -57,17 +57,17 @@ impl LeaseTable {
     }
 
     /// Removes and returns the warnings of a lease's renewals.
-    pub(super) fn take_warnings(&self, key: &str) -> Diagnostics {
+    pub(crate) fn take_warnings(&self, key: &str) -> Diagnostics {
         self.0.lock().get_mut(key).into_iter().flat_map(|lease| lease.warnings.drain(..)).collect()
     }
 
     /// Records a failed renewal.
-    pub(super) fn record_failure(&self, key: &str, failure: Diagnostics) {
+    pub(crate) fn record_failure(&self, key: &str, failure: Diagnostics) {
         self.0.lock().entry(key.to_owned()).or_default().failure = failure;
     }
 
     /// Removes a lease and returns the diagnostics of its last renewal, if that failed.
-    pub(super) fn close(&self, key: &str) -> Diagnostics {
+    pub(crate) fn close(&self, key: &str) -> Diagnostics {
         self.0.lock().remove(key).map(|lease| lease.failure).unwrap_or_default()
     }
 }

@@ -36,7 +36,7 @@ impl KeyFormat {
 }
 
 /// The props that name an object.
-pub(super) struct Key<'k> {
+pub(crate) struct Key<'k> {
     pub values: &'k Map<String, Json>,
     pub format: Option<KeyFormat>,
     /// The prefix with which the state has a prop whose name is reserved.

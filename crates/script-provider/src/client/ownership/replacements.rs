@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use super::records::{create_folder, digest};
 
 /// The marks as one process sees them.
-pub(super) struct Replacements {
+pub(crate) struct Replacements {
     dir: Option<PathBuf>,
     /// The scope and the ID of each object that was read, but not planned.
     unplanned: Mutex<HashSet<(String, String)>>,
@@ -20,22 +20,22 @@ pub(super) struct Replacements {
 }
 
 impl Replacements {
-    pub(super) fn new(dir: Option<PathBuf>) -> Self {
+    pub(crate) fn new(dir: Option<PathBuf>) -> Self {
         Self { dir, unplanned: Mutex::default(), creating: Mutex::default() }
     }
 
     /// Notes that a refresh has found an object.
-    pub(super) fn add_read(&self, scope: String, id: &str) {
+    pub(crate) fn add_read(&self, scope: String, id: &str) {
         self.unplanned.lock().insert((scope, id.to_owned()));
     }
 
     /// Notes that a plan has received an object.
-    pub(super) fn add_planned(&self, scope: String, id: &str) {
+    pub(crate) fn add_planned(&self, scope: String, id: &str) {
         self.unplanned.lock().remove(&(scope, id.to_owned()));
     }
 
     /// Notes that a plan creates an object, which may replace the one with the ID `replaced`.
-    pub(super) fn add_create(&self, scope: String, replaced: Option<&str>) {
+    pub(crate) fn add_create(&self, scope: String, replaced: Option<&str>) {
         match replaced {
             Some(id) => self.mark(&scope, id),
             None => drop(self.creating.lock().insert(scope)),
@@ -43,7 +43,7 @@ impl Replacements {
     }
 
     /// Marks the tainted objects. Terraform reads such an object, and then plans a create as if it did not exist.
-    pub(super) fn finish(&self) {
+    pub(crate) fn finish(&self) {
         let creating = self.creating.lock();
         for (scope, id) in self.unplanned.lock().drain().filter(|(scope, _)| creating.contains(scope)) {
             self.mark(&scope, &id);
@@ -51,11 +51,11 @@ impl Replacements {
     }
 
     /// Removes the mark of an object that is gone. A state that is saved later can still list it.
-    pub(super) fn remove(&self, scope: &str, id: &str) {
+    pub(crate) fn remove(&self, scope: &str, id: &str) {
         let _ = self.path(scope, id).map(fs::remove_file);
     }
 
-    pub(super) fn contains(&self, scope: &str, id: &str) -> bool {
+    pub(crate) fn contains(&self, scope: &str, id: &str) -> bool {
         self.path(scope, id).is_some_and(|path| path.exists())
     }
 

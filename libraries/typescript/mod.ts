@@ -61,6 +61,7 @@ export type {
   CreateContext,
   PlanContext,
   ReadContext,
+  RunOptions,
   UpdateContext,
 } from "./src/components/context.ts";
 export * from "./src/components/datasource.ts";
@@ -78,7 +79,6 @@ export type {
   ResourceDefinition,
   UpdateCall,
 } from "./src/define/resource_types.ts";
-export type { RunOptions } from "./src/define/run.ts";
 export type { WaitOptions } from "./src/define/wait.ts";
 export type {
   DescriptionOptions,

@@ -31,7 +31,7 @@ restoreConsole();
 Reflect.get(Deno.test, "afterEach")?.(closeConnections);
 
 export { closeConnections };
-export type { FakeRun } from "./src/define/run.ts";
+export type { FakeRun } from "./src/components/context.ts";
 export { invoke, type Invoked } from "./src/testing/action.ts";
 export { call, type CallOptions, OperationFailed } from "./src/testing/call.ts";
 export { configure } from "./src/testing/configure.ts";

@@ -19,7 +19,7 @@ export type {
   WriteResult,
 } from "../src/define/resource_types.ts";
 export type { Condition } from "../src/define/wait.ts";
-export type { PlainObject } from "../src/components/provider.ts";
+export type { PlainObject } from "../src/values/values.ts";
 export type {
   InferInput,
   Issue,

@@ -5,7 +5,6 @@
  * @module
  */
 
-import { isRecord } from "./errors/diagnostics.ts";
 import {
   copyExtensions,
   copySensitiveMarks,
@@ -13,7 +12,7 @@ import {
 } from "./schema/lost_keywords.ts";
 import type { Schema } from "./schema/schema.ts";
 import { SchemaFunctions } from "./schema/schema_functions.ts";
-import { copyTree, toArray, toRecord } from "./values/values.ts";
+import { copyTree, isRecord, toArray, toRecord } from "./values/values.ts";
 import { getImpliedKeywords } from "./schema/zod_keywords.ts";
 import {
   collectSchemas,

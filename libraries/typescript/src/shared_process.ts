@@ -8,7 +8,7 @@
  * @module
  */
 
-import { reviveExactInteger } from "./protocol/json_rpc.ts";
+import { reviveExactInteger } from "./values/values.ts";
 import {
   describeHealth,
   interceptProviders,

@@ -15,7 +15,6 @@ import {
   type Diagnostic,
   DiagnosticsError,
   hasError,
-  isRecord,
 } from "../errors/diagnostics.ts";
 import {
   rejectDroppedKeys,
@@ -57,6 +56,7 @@ import {
   getAtPath,
   getChild,
   isContainer,
+  isRecord,
   isSameJson,
 } from "../values/values.ts";
 import { joinProps, joinSensitive, takeDiagnostics } from "../protocol/wire.ts";

@@ -5,7 +5,6 @@
  */
 
 import type { ProviderConfig } from "../config.ts";
-import type { FakeRun } from "../define/run.ts";
 import type { Diagnostic } from "../errors/diagnostics.ts";
 import { normalizeId, type ObjectId } from "../results/object_id.ts";
 
@@ -47,6 +46,43 @@ export const watchCommand: unique symbol = Symbol("watchCommand");
  * declared that the object has no unreadable values besides the configured ones.
  */
 type Origin = "create" | "import" | "complete-import";
+
+/** Options for `run`. */
+export interface RunOptions {
+  /** The working directory. Defaults to that of Terraform or Pulumi. */
+  cwd?: string;
+  /** Variables to add to the inherited ones. Skips `undefined` values. */
+  env?: Readonly<Record<string, string | undefined>>;
+  /** The standard input, which is empty by default. */
+  input?: string | Uint8Array;
+  /** Keeps the output out of logs and errors, and redacts stdout from later ones. */
+  secret?: boolean;
+  /**
+   * Shows both streams as they arrive, unless `secret` is set. Terraform shows
+   * them for an action, and otherwise logs them at the `info` level.
+   */
+  stream?: boolean;
+  /**
+   * Set to `false` to keep the final line break, as for a file's text. `run`
+   * then warns if it replaces invalid UTF-8 or removes a byte order mark.
+   */
+  trim?: boolean;
+  /**
+   * Stops the command. Defaults to the call's signal, so pass another one to
+   * clean up after Ctrl-C.
+   */
+  signal?: AbortSignal;
+}
+
+/**
+ * Replaces `run` in a test. Returns the command's stdout, or throws a
+ * `CommandError`.
+ */
+export type FakeRun = (
+  program: string,
+  args: readonly string[],
+  options: RunOptions,
+) => string | Promise<string>;
 
 /** What the host does for the commands of one call. */
 export interface CommandHost {

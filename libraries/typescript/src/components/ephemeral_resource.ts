@@ -10,11 +10,12 @@ import {
   type DescriptionOptions,
   toComponentSchemas,
 } from "../protocol/describe.ts";
-import { type Diagnostics, isRecord } from "../errors/diagnostics.ts";
+import type { Diagnostics } from "../errors/diagnostics.ts";
+import { isRecord, type PlainObject } from "../values/values.ts";
 import { RpcError } from "../protocol/json_rpc.ts";
 import type { DescribingSchema } from "../json_schema.ts";
 import type { AcceptedEphemeralMethods } from "./method_types.ts";
-import { type Methods, type PlainObject, Provider } from "./provider.ts";
+import { type Methods, Provider } from "./provider.ts";
 import { checkClassResults } from "../results/results.ts";
 import {
   type Awaitable,

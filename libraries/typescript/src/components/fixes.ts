@@ -4,7 +4,6 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import {
   type Direction,
   type JsonObject,
@@ -12,7 +11,7 @@ import {
 } from "../json_schema.ts";
 import type { Schema } from "../schema/schema.ts";
 import type { SchemaFunctions } from "../schema/schema_functions.ts";
-import { ensureArray, getChild } from "../values/values.ts";
+import { ensureArray, getChild, isRecord } from "../values/values.ts";
 
 /** The content of a `NAME.fixes.json` file. */
 export interface Fixes {

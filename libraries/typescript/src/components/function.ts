@@ -10,7 +10,8 @@ import {
   type FunctionDescription,
 } from "../protocol/describe.ts";
 import { code, RpcError } from "../protocol/json_rpc.ts";
-import { type PlainObject, Provider } from "./provider.ts";
+import { Provider } from "./provider.ts";
+import type { PlainObject } from "../values/values.ts";
 import { takeDiagnostics, withDiagnostics } from "../protocol/wire.ts";
 
 /**

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
+import { isRecord } from "../values/values.ts";
 
 /** The options that every kind of component accepts. */
 export const COMPONENT_OPTIONS = [

@@ -19,8 +19,8 @@ import {
   DiagnosticsError,
   hasError,
   isDiagnostics,
-  isRecord,
 } from "../errors/diagnostics.ts";
+import { isRecord, type PlainObject } from "../values/values.ts";
 import { RpcError } from "../protocol/json_rpc.ts";
 import type { Lifecycle } from "./lifecycle.ts";
 import { serveSoon } from "../protocol/server.ts";
@@ -74,9 +74,6 @@ export interface ProviderOptions {
    */
   configure?: (config: ProviderConfig) => Awaitable<void>;
 }
-
-/** The fields of a protocol request or response. */
-export type PlainObject = Record<string, unknown>;
 
 /** A protocol method that takes and returns raw fields. */
 export type Method = (

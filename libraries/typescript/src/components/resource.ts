@@ -20,7 +20,7 @@ import {
   type DescriptionOptions,
   KEY_PROPS,
 } from "../protocol/describe.ts";
-import { type Diagnostics, hasError, isRecord } from "../errors/diagnostics.ts";
+import { type Diagnostics, hasError } from "../errors/diagnostics.ts";
 import type { Fixes } from "./fixes.ts";
 import { RpcError } from "../protocol/json_rpc.ts";
 import type { DescribingSchema } from "../json_schema.ts";
@@ -36,17 +36,17 @@ import {
   watchMissingOutputs,
 } from "../results/missing_outputs.ts";
 import { normalizeId } from "../results/object_id.ts";
-import {
-  facts,
-  lifecycle,
-  type Methods,
-  type PlainObject,
-  Provider,
-} from "./provider.ts";
+import { facts, lifecycle, type Methods, Provider } from "./provider.ts";
 import { checkClassResults } from "../results/results.ts";
 import { reportIdOnError, withStorableOutputs } from "../results/storable.ts";
 import { unwrapState } from "../results/update_result.ts";
-import { getChild, isSameJson, toRecord } from "../values/values.ts";
+import {
+  getChild,
+  isRecord,
+  isSameJson,
+  type PlainObject,
+  toRecord,
+} from "../values/values.ts";
 import {
   type Awaitable,
   joinProps,

@@ -14,7 +14,7 @@ import {
   DatasourceProvider,
   type DatasourceProviderMethods,
 } from "./datasource.ts";
-import { isRecord } from "../errors/diagnostics.ts";
+import { isRecord } from "../values/values.ts";
 import { warnAboutDroppedKeys } from "../schema/dropped_keys.ts";
 import {
   type EphemeralResourceOptions,

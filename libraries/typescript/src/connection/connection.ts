@@ -4,7 +4,12 @@
  * @module
  */
 
-import { opened, type RetryRule, Session } from "./connection_session.ts";
+import {
+  opened,
+  type RetryRule,
+  Session,
+  type SessionScope,
+} from "./connection_session.ts";
 import { logForErrors } from "../runtime/console.ts";
 import type { CallContext } from "../components/context.ts";
 import type { Call } from "../define/call.ts";
@@ -15,6 +20,7 @@ import {
 import { getScope } from "../define/wait_scope.ts";
 import { getScriptFrames } from "../errors/frames.ts";
 import { unlessAborted } from "../rest/waiting.ts";
+import { getStrayException } from "../runtime/uncaught.ts";
 
 /**
  * The argument of `open`. Its `signal` is aborted after the connection has
@@ -59,9 +65,6 @@ const BRIEF_WAIT_MS = 1000;
 
 /** The current session of each connection. */
 const sessions = new Map<unknown, Session<unknown>>();
-
-/** The message of the last uncaught exception that belonged to no call. */
-let strayException: string | undefined;
 
 let closing: Promise<void> | undefined;
 
@@ -135,11 +138,12 @@ async function selectSession(
   call: CallContext,
 ): Promise<Session<unknown>> {
   const definition = definitions.get(connect)!;
-  const { holder, opener, tried } = getScope() ?? {};
+  const { holder, opener, tried }: Partial<SessionScope> = getScope() ?? {};
 
   // `close` may log out through an API whose token is the closing session.
   if (holder?.definition === definition) return holder;
 
+  const strayException = getStrayException();
   if (strayException !== undefined && !definition.isAlive) {
     logForErrors(
       `A connection may be dead after an earlier uncaught exception: ${strayException}\n` +
@@ -192,11 +196,6 @@ function rejectCycle(
     }\n` +
       "hint: in `open`, use a client that does not need this connection, such as a `new RestClient(…)` for a login",
   );
-}
-
-/** Records an uncaught exception that a client may have thrown as it died. */
-export function noteStrayException(message: string): void {
-  strayException = message;
 }
 
 /**

@@ -27,6 +27,14 @@ const CHECK_TIMEOUT_MS = 10_000;
 /** Whether the next use repeats an `open` that has thrown `error`. */
 export type RetryRule = (error: unknown) => boolean;
 
+/** The scope in which a connection's functions run. */
+export interface SessionScope extends WaitScope {
+  /** The session whose `open` has started this code. It may have returned. */
+  opener?: Session<unknown>;
+  /** The session whose `close` or `isAlive` is running. */
+  holder?: Session<unknown>;
+}
+
 /** How a session follows an earlier one. */
 interface Succession {
   after?: Promise<void>;
@@ -134,7 +142,7 @@ export class Session<TClient> {
     try {
       const client = await this.client;
       await runInScope(
-        { ...this.#scope, holder: this },
+        this.#holderScope,
         () => this.definition.close?.(client, createCall(context, {})),
       );
     } catch (error) {
@@ -147,9 +155,18 @@ export class Session<TClient> {
     await Promise.allSettled(this.#scope.commands);
   }
 
+  /** The scope of `close` and `isAlive`. */
+  get #holderScope(): SessionScope {
+    return { ...this.#scope, holder: this };
+  }
+
   /** Calls `open`, which no `waitFor` of the first caller can stop. */
   async #open(after?: Promise<void>, replacesDead = false): Promise<TClient> {
-    const scope = { ...this.#scope, opener: this, tried: getScope()?.tried };
+    const scope: SessionScope = {
+      ...this.#scope,
+      opener: this,
+      tried: getScope()?.tried,
+    };
     await after;
 
     try {
@@ -186,7 +203,7 @@ export class Session<TClient> {
     const timer = setTimeout(expired.resolve, CHECK_TIMEOUT_MS, false);
 
     const check = runInScope(
-      { ...this.#scope, holder: this },
+      this.#holderScope,
       async () => this.definition.isAlive?.(await this.client),
     ).catch((error) => {
       console.debug(`A connection's \`isAlive\` failed: ${getMessage(error)}`);

@@ -11,9 +11,10 @@ import {
   interruption,
   pendingCommands,
   reportSecret,
+  type RunOptions,
   watchCommand,
 } from "../components/context.ts";
-import { runCommand, runFakeCommand, type RunOptions } from "./run.ts";
+import { runCommand, runFakeCommand } from "./run.ts";
 import { type Condition, waitFor, type WaitOptions } from "./wait.ts";
 import { getScope } from "./wait_scope.ts";
 

@@ -6,10 +6,10 @@
 
 import { callLock, rawRequest, reportWrite } from "../components/context.ts";
 import { KEY_PROPS } from "../protocol/describe.ts";
-import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
 import { normalizeId, type ObjectId } from "../results/object_id.ts";
 import { rejectInvalidResult, warnOnce } from "../results/results.ts";
-import { getChild, isSameJson, toRecord } from "../values/values.ts";
+import { getChild, isRecord, isSameJson, toRecord } from "../values/values.ts";
 import type { Call, PropsCall } from "./call.ts";
 import {
   createExistsError,

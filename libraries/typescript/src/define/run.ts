@@ -5,50 +5,18 @@
  */
 
 import { CommandError } from "../errors/command_error.ts";
-import type { CallContext, CommandHost } from "../components/context.ts";
+import type {
+  CallContext,
+  CommandHost,
+  FakeRun,
+  RunOptions,
+} from "../components/context.ts";
 import { importNodeModule } from "../runtime/node_module.ts";
 import { BoundedOutput } from "./bounded_output.ts";
 import { CommandLog } from "./command_log.ts";
 import { CompleteOutput } from "./complete_output.ts";
 import { rejectUnknownNames } from "./mistakes.ts";
 import { MARKER_VARIABLE, stopOnAbort } from "./stop_command.ts";
-
-/** Options for `run`. */
-export interface RunOptions {
-  /** The working directory. Defaults to that of Terraform or Pulumi. */
-  cwd?: string;
-  /** Variables to add to the inherited ones. Skips `undefined` values. */
-  env?: Readonly<Record<string, string | undefined>>;
-  /** The standard input, which is empty by default. */
-  input?: string | Uint8Array;
-  /** Keeps the output out of logs and errors, and redacts stdout from later ones. */
-  secret?: boolean;
-  /**
-   * Shows both streams as they arrive, unless `secret` is set. Terraform shows
-   * them for an action, and otherwise logs them at the `info` level.
-   */
-  stream?: boolean;
-  /**
-   * Set to `false` to keep the final line break, as for a file's text. `run`
-   * then warns if it replaces invalid UTF-8 or removes a byte order mark.
-   */
-  trim?: boolean;
-  /**
-   * Stops the command. Defaults to the call's signal, so pass another one to
-   * clean up after Ctrl-C.
-   */
-  signal?: AbortSignal;
-}
-
-/**
- * Replaces `run` in a test. Returns the command's stdout, or throws a
- * `CommandError`.
- */
-export type FakeRun = (
-  program: string,
-  args: readonly string[],
-  options: RunOptions,
-) => string | Promise<string>;
 
 /** Collects the text of a stream. */
 interface Output {

@@ -4,7 +4,6 @@
  * @module
  */
 
-import type { Session } from "../connection/connection_session.ts";
 import { importNodeModule } from "../runtime/node_module.ts";
 
 /** A running `waitFor`. */
@@ -13,12 +12,8 @@ export interface WaitScope {
   signal: AbortSignal;
   /** The commands that the signal stops. */
   commands: Set<Promise<unknown>>;
-  /** The session whose `open` has started this code. It may have returned. */
-  opener?: Session<unknown>;
-  /** The session whose `close` or `isAlive` is running. */
-  holder?: Session<unknown>;
   /** The sessions that a repeated attempt has used. It reopens other failures. */
-  tried?: Set<Session<unknown>>;
+  tried?: Set<object>;
   /** Whether the scope belongs to a connection's `open` that is still running. */
   isOpening?: () => boolean;
 }

@@ -4,6 +4,8 @@
  * @module
  */
 
+import { isRecord } from "../values/values.ts";
+
 /** A warning, or an error that makes the operation fail. */
 export interface Diagnostic {
   /** An error makes the operation fail; warnings do not. */
@@ -97,9 +99,4 @@ function isDiagnostic(value: unknown): boolean {
   if (!isRecord(value)) return false;
   return typeof value.severity === "string" &&
     typeof value.summary === "string";
-}
-
-/** Whether a value is an object other than an array. */
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

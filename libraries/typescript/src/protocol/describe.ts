@@ -4,7 +4,6 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import { addKeywords, type Fixes } from "../components/fixes.ts";
 import { RpcError } from "./json_rpc.ts";
 import {
@@ -26,7 +25,6 @@ import {
 import type {
   Method,
   Methods,
-  PlainObject,
   ProviderOptions,
 } from "../components/provider.ts";
 import { isSchema, type Schema } from "../schema/schema.ts";
@@ -39,7 +37,13 @@ import {
   validateKnown,
   validateProps,
 } from "../schema/validation.ts";
-import { getChild, mapValues, toRecord } from "../values/values.ts";
+import {
+  getChild,
+  isRecord,
+  mapValues,
+  type PlainObject,
+  toRecord,
+} from "../values/values.ts";
 import { omitUndefined } from "./wire.ts";
 
 /** The name and documentation of a component. */

@@ -16,6 +16,7 @@ import { getScriptFrames } from "../errors/frames.ts";
 import { lines } from "./lines.ts";
 import { formatTrace, getCauses, getMessage } from "../errors/thrown.ts";
 import { isUnanswered, uncertainWrites } from "../errors/unanswered.ts";
+import { jsonReplacer, reviveExactInteger } from "../values/values.ts";
 
 /** A request ID, chosen by the sender. */
 export type RequestId = string | number;
@@ -459,37 +460,4 @@ function toCodedError(
     // The thrown value is nullish, or one of its getters failed.
     return undefined;
   }
-}
-
-// Since ES2025, but not yet among TypeScript's declarations everywhere.
-const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
-
-/**
- * A JSON replacer that writes a `bigint` as a number, a `Set` as an array and a
- * `Map` as an object.
- */
-export function jsonReplacer(_key: string, value: unknown): unknown {
-  if (value instanceof Set) return [...value];
-  if (value instanceof Map) return Object.fromEntries(value);
-  if (typeof value === "bigint") return rawJSON(value.toString());
-  return value;
-}
-
-/** A JSON number without a fraction or an exponent, such as `-12`. */
-const INTEGER_LITERAL = /^-?\d+$/;
-
-/** A JSON reviver that reads an integer beyond the safe range as a `bigint`. */
-export function reviveExactInteger(
-  this: unknown,
-  _key: string,
-  value: unknown,
-  context?: { source?: string },
-): unknown {
-  if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
-
-  // `value` may be rounded already, so parse the original JSON text.
-  const source = context?.source;
-  if (source === undefined || !INTEGER_LITERAL.test(source)) return value;
-
-  return BigInt(source);
 }

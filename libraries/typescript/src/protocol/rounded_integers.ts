@@ -5,8 +5,7 @@
  */
 
 import type { Diagnostic } from "../errors/diagnostics.ts";
-import { reviveExactInteger } from "./json_rpc.ts";
-import { getChild } from "../values/values.ts";
+import { getChild, reviveExactInteger } from "../values/values.ts";
 
 /** The methods that act on configured props. */
 const METHODS_WITH_PROPS = ["create", "update", "read", "open", "invoke"];

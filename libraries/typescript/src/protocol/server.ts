@@ -26,7 +26,6 @@ import {
 import {
   dispatch,
   lifecycle,
-  type PlainObject,
   type Provider,
   type ProviderOptions,
   REFUSES_LOSS,
@@ -41,7 +40,7 @@ import {
 } from "../runtime/http_log.ts";
 import { learnSecretFields } from "../runtime/http_redaction.ts";
 import { UncaughtErrors } from "../runtime/uncaught.ts";
-import { getChild } from "../values/values.ts";
+import { getChild, type PlainObject } from "../values/values.ts";
 
 /** Set by the testing helpers to disable the stdio server. */
 const TESTING = Symbol.for("denobridge.testing");

@@ -9,9 +9,8 @@ import {
   type Diagnostic,
   hasError,
   isDiagnostics,
-  isRecord,
 } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
+import { isRecord, type PlainObject } from "../values/values.ts";
 
 /** A value or a promise of a value. */
 export type Awaitable<T> = T | Promise<T>;

@@ -5,9 +5,13 @@
  * @module
  */
 
-import type { PlainObject } from "../components/provider.ts";
-import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
-import { getField, isEmpty } from "../values/values.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
+import {
+  getField,
+  isEmpty,
+  isRecord,
+  type PlainObject,
+} from "../values/values.ts";
 import type { Remote } from "./remote.ts";
 
 const WRAPPED_SUMMARY = "The response has none of the props";

@@ -5,9 +5,8 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
-import { getChild } from "../values/values.ts";
+import { getChild, isRecord } from "../values/values.ts";
 
 /** Returns the key under which an object holds a declared field. */
 type KeyFinder = (parent: SchemaCursor, name: string) => string;

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { PlainObject } from "../components/provider.ts";
+import type { PlainObject } from "../values/values.ts";
 import { getReason } from "./lost_create.ts";
 import type { Remote } from "./remote.ts";
 import { sendUpdate } from "./update_request.ts";

@@ -23,7 +23,7 @@ import { isWebPage } from "./reason.ts";
 import { collectStrings } from "./secrets.ts";
 import { Session } from "./session.ts";
 import { splitProblems } from "../components/known_options.ts";
-import { getApiWarnings } from "./validation.ts";
+import { getApiWarnings } from "./api_warnings.ts";
 import { getBackoffDelay, sleep, unlessAborted } from "./waiting.ts";
 
 const MAX_POLL_INTERVAL = 10_000;

@@ -5,7 +5,6 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import type { Traits } from "../values/element_index.ts";
 import {
   areEquivalent,
@@ -16,7 +15,12 @@ import {
 } from "../values/equality.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import type { SchemaFunctions } from "../schema/schema_functions.ts";
-import { collectKeys, getChild, isContainer } from "../values/values.ts";
+import {
+  collectKeys,
+  getChild,
+  isContainer,
+  isRecord,
+} from "../values/values.ts";
 
 /** Two values at the same position. */
 export interface Pair {

@@ -7,8 +7,7 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import { getField } from "../values/values.ts";
+import { getField, isRecord } from "../values/values.ts";
 import type { Paging, RestResponse } from "./options.ts";
 
 /** How many levels of nested objects are searched for paging fields. */

@@ -4,15 +4,16 @@
  * @module
  */
 
-import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { getMessage } from "../errors/thrown.ts";
 import {
   getChild,
   isEmpty,
+  isRecord,
   isSameJson,
   mapValues,
+  type PlainObject,
   toCanonicalJson,
 } from "../values/values.ts";
 import { findAbsentSecrets } from "./absent_props.ts";

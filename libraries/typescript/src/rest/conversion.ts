@@ -4,14 +4,14 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   getChild,
   getField,
   isContainer,
   isEmpty,
+  isRecord,
+  type PlainObject,
   toRecord,
 } from "../values/values.ts";
 import { omitUndefined } from "../protocol/wire.ts";

@@ -9,7 +9,7 @@ import { DatasourceProvider } from "../components/datasource.ts";
 import type { DescriptionOptions } from "../protocol/describe.ts";
 import { warnAboutDroppedKeys } from "../schema/dropped_keys.ts";
 import { parseLeniently } from "../schema/lenient.ts";
-import type { PlainObject } from "../components/provider.ts";
+import type { PlainObject } from "../values/values.ts";
 import { type Infer, parseProps, type Schema } from "../schema/schema.ts";
 import { omitUndefined } from "../protocol/wire.ts";
 import type { Api } from "./client.ts";

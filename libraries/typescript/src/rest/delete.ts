@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { PlainObject } from "../components/provider.ts";
+import type { PlainObject } from "../values/values.ts";
 import { getMessage } from "../errors/thrown.ts";
 import { withoutVerifyPath } from "./client.ts";
 import { IncompleteListing } from "./completeness.ts";

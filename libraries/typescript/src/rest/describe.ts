@@ -6,9 +6,13 @@
 
 import { splitProblems } from "../components/known_options.ts";
 import { addFacts } from "../protocol/describe.ts";
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
-import { ensureArray, getAtPath, toRecord } from "../values/values.ts";
+import {
+  ensureArray,
+  getAtPath,
+  isRecord,
+  type PlainObject,
+  toRecord,
+} from "../values/values.ts";
 import {
   type Api,
   tryGetDefaultOptions,
@@ -17,11 +21,8 @@ import {
 import { findMissingFacts } from "./facts.ts";
 import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
 import type { RestOptions } from "./options.ts";
-import {
-  getApiWarnings,
-  getDefinitionWarnings,
-  validateDefinition,
-} from "./validation.ts";
+import { getDefinitionWarnings, validateDefinition } from "./validation.ts";
+import { getApiWarnings } from "./api_warnings.ts";
 import { getVerifyCandidates } from "./verification.ts";
 
 /**

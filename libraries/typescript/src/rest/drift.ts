@@ -5,14 +5,14 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
 import {
   collectKeys,
   getChild,
   isContainer,
   isEmpty,
+  isRecord,
   mapChildren,
+  type PlainObject,
 } from "../values/values.ts";
 import { omitUndefined } from "../protocol/wire.ts";
 import { Comparison, type Pair } from "./comparison.ts";

@@ -4,9 +4,13 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import { jsonReplacer } from "../protocol/json_rpc.ts";
-import { ensureArray, isContainer, isEmpty } from "../values/values.ts";
+import {
+  ensureArray,
+  isContainer,
+  isEmpty,
+  isRecord,
+  jsonReplacer,
+} from "../values/values.ts";
 import { createHeaders } from "./headers.ts";
 import type { Encoding, RequestOptions } from "./options.ts";
 import type { Message } from "./transport.ts";

@@ -4,9 +4,12 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
-import { getChild, isEmpty } from "../values/values.ts";
+import {
+  getChild,
+  isEmpty,
+  isRecord,
+  type PlainObject,
+} from "../values/values.ts";
 import { formatUpdate } from "./facts.ts";
 import { hasUpdateRequest } from "./layout.ts";
 import type { Remote } from "./remote.ts";

@@ -4,8 +4,6 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   copyTree,
@@ -13,6 +11,8 @@ import {
   getField,
   isContainer,
   isEmpty,
+  isRecord,
+  type PlainObject,
   setField,
   toRecord,
 } from "../values/values.ts";

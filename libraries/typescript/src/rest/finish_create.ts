@@ -4,10 +4,14 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
-import { getAtPath, isContainer, isSameJson } from "../values/values.ts";
+import {
+  getAtPath,
+  isContainer,
+  isRecord,
+  isSameJson,
+  type PlainObject,
+} from "../values/values.ts";
 import { ensureUnwrapped } from "./absent_props.ts";
 import {
   type JobStatus,

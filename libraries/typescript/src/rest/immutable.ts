@@ -5,15 +5,16 @@
  */
 
 import type { PlanContext } from "../components/context.ts";
-import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,
   getChild,
   isContainer,
   isEmpty,
+  isRecord,
   isSameJson,
+  type PlainObject,
 } from "../values/values.ts";
 import { isAlike } from "./confirmation.ts";
 import { extractProps } from "./conversion.ts";

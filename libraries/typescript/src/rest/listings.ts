@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { PlainObject } from "../components/provider.ts";
+import type { PlainObject } from "../values/values.ts";
 
 /**
  * How long a listing is shared, in milliseconds. Other clients write to the API

@@ -4,8 +4,8 @@
  * @module
  */
 
-import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
+import { isRecord, type PlainObject } from "../values/values.ts";
 import { IncompleteListing } from "./completeness.ts";
 import { separateWords } from "./fields.ts";
 import type { Layout } from "./layout.ts";

@@ -5,8 +5,7 @@
  */
 
 import { objectOrigin } from "../components/context.ts";
-import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,
@@ -14,7 +13,9 @@ import {
   getChild,
   getOrCreate,
   isContainer,
+  isRecord,
   isSameJson,
+  type PlainObject,
   toArray,
   toCanonicalJson,
   toRecord,

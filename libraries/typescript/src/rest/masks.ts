@@ -6,7 +6,6 @@
 
 import { ElementIndex, type Traits } from "../values/element_index.ts";
 import { areEqualByRule } from "../values/equality.ts";
-import { jsonReplacer, reviveExactInteger } from "../protocol/json_rpc.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,
@@ -15,6 +14,8 @@ import {
   isContainer,
   isEmpty,
   isSameJson,
+  jsonReplacer,
+  reviveExactInteger,
   toArray,
   toCanonicalJson,
 } from "../values/values.ts";

@@ -4,9 +4,13 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
-import { getChild, isContainer, toRecord } from "../values/values.ts";
+import {
+  getChild,
+  isContainer,
+  isRecord,
+  type PlainObject,
+  toRecord,
+} from "../values/values.ts";
 import { createRequestBody } from "./conversion.ts";
 import type { Remote } from "./remote.ts";
 

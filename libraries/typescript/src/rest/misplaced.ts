@@ -5,9 +5,12 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
-import { ensureArray, isSameJson } from "../values/values.ts";
+import {
+  ensureArray,
+  isRecord,
+  isSameJson,
+  type PlainObject,
+} from "../values/values.ts";
 import type { Remote } from "./remote.ts";
 
 /** Warns about each unread prop whose value is in another field of `object`. */

@@ -5,10 +5,9 @@
  * @module
  */
 
-import { jsonReplacer } from "../protocol/json_rpc.ts";
 import type { Step } from "../schema/schema.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
-import { getAtPath, isContainer } from "../values/values.ts";
+import { getAtPath, isContainer, jsonReplacer } from "../values/values.ts";
 import type { Layout } from "./layout.ts";
 import { collectSecrets, isCredentialName } from "./secrets.ts";
 

@@ -10,9 +10,13 @@ import {
   rawRequest,
   type UpdateContext,
 } from "../components/context.ts";
-import type { PlainObject } from "../components/provider.ts";
 import type { Step } from "../schema/schema.ts";
-import { getAtPath, getChild, isSameJson } from "../values/values.ts";
+import {
+  getAtPath,
+  getChild,
+  isSameJson,
+  type PlainObject,
+} from "../values/values.ts";
 import { findAbsentSecrets } from "./absent_props.ts";
 import { isSent } from "./conversion.ts";
 import { requireFact } from "./facts.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
+import { isRecord } from "../values/values.ts";
 import { uncertainWrites } from "../errors/unanswered.ts";
 import type { RestResponse } from "./options.ts";
 

@@ -4,8 +4,7 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import { isContainer } from "../values/values.ts";
+import { isContainer, isRecord } from "../values/values.ts";
 import { isCredentialName, redact } from "./secrets.ts";
 
 /** The number of characters after which an explanation is cut off. */

@@ -5,11 +5,16 @@
  */
 
 import type { CallContext } from "../components/context.ts";
-import { isRecord } from "../errors/diagnostics.ts";
 import { normalizeId } from "../results/object_id.ts";
-import type { PlainObject } from "../components/provider.ts";
 import { logsBodies } from "../runtime/http_log.ts";
-import { getField, isEmpty, toRecord } from "../values/values.ts";
+import {
+  ensureArray,
+  getField,
+  isEmpty,
+  isRecord,
+  type PlainObject,
+  toRecord,
+} from "../values/values.ts";
 import {
   addSecrets,
   type Api,
@@ -31,10 +36,10 @@ import type { Index, SharedListings } from "./listings.ts";
 import type { Json, RestResponse } from "./options.ts";
 import { iterateItems, type Listing } from "./paging.ts";
 import { extractReason } from "./reason.ts";
-import { addMappedSecretFields } from "./request_log.ts";
 import { collectSecrets } from "./secrets.ts";
 import { withStepHint } from "./step_hints.ts";
 import { expand, getPlaceholders, type Parameters } from "./template.ts";
+import { addSecretFields, isSecretField } from "../runtime/http_redaction.ts";
 
 /**
  * How often a search lists the collection if the listing is incomplete. A
@@ -611,4 +616,15 @@ function reportsError(body: PlainObject): boolean {
 
   const error = body.error || body.errors;
   return Boolean(error) && !isEmpty(error);
+}
+
+/** Redacts the secret ones among `names` under the API's names too. */
+function addMappedSecretFields(fields: Fields, names: string[]): void {
+  for (const name of names.filter(isSecretField)) {
+    const { read, write } = fields.getMapping(name);
+    const paths = [read, write || read].map((path) =>
+      ensureArray(path).join(".").split(".")
+    );
+    addSecretFields(paths.map((steps) => steps.at(-1)));
+  }
 }

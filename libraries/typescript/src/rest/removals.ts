@@ -4,10 +4,14 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
-import { collectKeys, getAtPath, getChild } from "../values/values.ts";
+import {
+  collectKeys,
+  getAtPath,
+  getChild,
+  isRecord,
+  type PlainObject,
+} from "../values/values.ts";
 import { extractProps } from "./conversion.ts";
 import { isKeptWhenRemoved } from "./fields.ts";
 import { hasUpdateRequest } from "./layout.ts";

@@ -7,8 +7,7 @@
 
 import { objectOrigin, type PlanContext } from "../components/context.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
-import { getChild } from "../values/values.ts";
+import { getChild, type PlainObject } from "../values/values.ts";
 import type { Pair } from "./comparison.ts";
 import { isAlike } from "./confirmation.ts";
 import { readMaskedProp } from "./conversion.ts";

@@ -4,10 +4,7 @@
  * @module
  */
 
-import { addSecretFields, isSecretField } from "../runtime/http_redaction.ts";
 import { logExchange } from "../runtime/http_log.ts";
-import { ensureArray } from "../values/values.ts";
-import type { Fields } from "./fields.ts";
 import type { RestOptions } from "./options.ts";
 import type { Head, Message } from "./transport.ts";
 
@@ -43,15 +40,4 @@ export function logRequest(
     secrets: [...credentials, ...message.secrets],
     secretHeaders: names.filter((name) => !PUBLIC_HEADER.test(name)),
   });
-}
-
-/** Redacts the secret ones among `names` under the API's names too. */
-export function addMappedSecretFields(fields: Fields, names: string[]): void {
-  for (const name of names.filter(isSecretField)) {
-    const { read, write } = fields.getMapping(name);
-    const paths = [read, write || read].map((path) =>
-      ensureArray(path).join(".").split(".")
-    );
-    addSecretFields(paths.map((steps) => steps.at(-1)));
-  }
 }

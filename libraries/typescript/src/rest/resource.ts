@@ -15,19 +15,24 @@ import {
   rawRequest,
   type ReadContext,
 } from "../components/context.ts";
-import { type Diagnostic, isRecord } from "../errors/diagnostics.ts";
+import type { Diagnostic } from "../errors/diagnostics.ts";
 import type { Fixes } from "../components/fixes.ts";
 import type { JsonSchema } from "../json_schema.ts";
 import {
   dispatch,
   facts,
   lifecycle,
-  type PlainObject,
   REFUSES_LOSS,
 } from "../components/provider.ts";
 import { type ReadResult, ResourceProvider } from "../components/resource.ts";
 import type { Infer, Schema } from "../schema/schema.ts";
-import { getChild, isSameJson, toRecord } from "../values/values.ts";
+import {
+  getChild,
+  isRecord,
+  isSameJson,
+  type PlainObject,
+  toRecord,
+} from "../values/values.ts";
 import type { StateOf } from "../components/zod.ts";
 import { warnAboutAbsentProps } from "./absent_props.ts";
 import type { Api } from "./client.ts";

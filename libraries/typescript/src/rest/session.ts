@@ -6,9 +6,8 @@
 
 import type { CallContext } from "../components/context.ts";
 import { getScope } from "../define/wait_scope.ts";
-import { reviveExactInteger } from "../protocol/json_rpc.ts";
 import { logsRequests } from "../runtime/http_log.ts";
-import { ensureArray } from "../values/values.ts";
+import { ensureArray, reviveExactInteger } from "../values/values.ts";
 import { type BasicAuth, Credentials, type RenewableToken } from "./auth.ts";
 import { encodeBody, encodeUrl } from "./encoding.ts";
 import {
@@ -32,7 +31,7 @@ import {
   mayFollowChange,
   type UncertainWrite,
 } from "./outcome.ts";
-import { RateLimit } from "./rate_limit.ts";
+import { parseRetryAfter, RateLimit } from "./rate_limit.ts";
 import { isWebPage } from "./reason.ts";
 import { logRequest } from "./request_log.ts";
 import { collectSecrets, redact } from "./secrets.ts";
@@ -44,12 +43,7 @@ import {
   type Reply,
   Transport,
 } from "./transport.ts";
-import {
-  getBackoffDelay,
-  parseRetryAfter,
-  sleep,
-  unlessAborted,
-} from "./waiting.ts";
+import { getBackoffDelay, sleep, unlessAborted } from "./waiting.ts";
 
 const IDEMPOTENT_METHODS = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"];
 const RETRIED_STATUSES = [408, 429, 502, 503, 504];

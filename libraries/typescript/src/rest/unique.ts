@@ -5,7 +5,7 @@
  */
 
 import { persists } from "../define/guards.ts";
-import { isRecord } from "../errors/diagnostics.ts";
+import { isRecord } from "../values/values.ts";
 import { pollBriefly } from "./confirmation.ts";
 import { mayMeanMissing } from "./error.ts";
 import { requireFact } from "./facts.ts";

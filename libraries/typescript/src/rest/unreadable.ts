@@ -11,7 +11,6 @@ import {
   rawRequest,
 } from "../components/context.ts";
 import { type Diagnostic, DiagnosticsError } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
 import type { Step } from "../schema/schema.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
@@ -19,6 +18,7 @@ import {
   getChild,
   isContainer,
   isSameJson,
+  type PlainObject,
   toArray,
   withoutPaths,
 } from "../values/values.ts";

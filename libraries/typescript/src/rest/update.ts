@@ -4,11 +4,15 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import type { PlainObject } from "../components/provider.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { getMessage } from "../errors/thrown.ts";
-import { collectKeys, getChild, withoutPaths } from "../values/values.ts";
+import {
+  collectKeys,
+  getChild,
+  isRecord,
+  type PlainObject,
+  withoutPaths,
+} from "../values/values.ts";
 import { ensureUnwrapped } from "./absent_props.ts";
 import { ensureIdUnchanged } from "./changed_id.ts";
 import { addSecrets } from "./client.ts";

@@ -5,7 +5,7 @@
  */
 
 import { ensureStillExists } from "../define/guards.ts";
-import type { PlainObject } from "../components/provider.ts";
+import type { PlainObject } from "../values/values.ts";
 import { createRequestBody } from "./conversion.ts";
 import { RestError } from "./error.ts";
 import { omitsServerValue } from "./fields.ts";

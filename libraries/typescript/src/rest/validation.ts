@@ -1,5 +1,5 @@
 /**
- * Finds errors in the options of an API and in the definition of a resource.
+ * Finds errors in the definition of a resource.
  *
  * @module
  */
@@ -12,55 +12,11 @@ import {
   type UnknownOption,
 } from "../components/known_options.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
-import { ensureArray } from "../values/values.ts";
+import { PAGING_OPTIONS } from "./api_warnings.ts";
 import { validateEncoding } from "./encoding.ts";
 import type { AnyDefinition, Layout } from "./layout.ts";
-import type { Paging, RestOptions } from "./options.ts";
 import { getPlaceholders } from "./template.ts";
 
-const API_OPTIONS: (keyof RestOptions)[] = [
-  "auth",
-  "baseUrl",
-  "caCertificate",
-  "concurrentWrites",
-  "headers",
-  "isNotFound",
-  "lag",
-  "maxResponseBytes",
-  "naming",
-  "paging",
-  "retry",
-  "timeout",
-  "unwrap",
-  "verifyPath",
-];
-const AUTH_OPTIONS = [
-  "clientId",
-  "clientSecret",
-  "cookie",
-  "credentialsInBody",
-  "header",
-  "parameters",
-  "password",
-  "query",
-  "renewOn",
-  "scheme",
-  "token",
-  "tokenUrl",
-  "username",
-];
-const RETRY_OPTIONS = ["attempts", "delay", "maxRetryAfter", "statuses"];
-const PAGING_OPTIONS: (keyof Paging)[] = [
-  "first",
-  "in",
-  "items",
-  "next",
-  "pageCount",
-  "parameter",
-  "query",
-  "style",
-  "total",
-];
 const RESOURCE_OPTIONS: (keyof AnyDefinition & string)[] = [
   ...COMPONENT_OPTIONS,
   "alwaysPlan",
@@ -126,22 +82,6 @@ const PROP_LISTS = [
 
 /** How deep to search schemas, which can be recursive. */
 const MAX_DEPTH = 4;
-
-/** Returns warnings about the options of an API. */
-export function getApiWarnings(options: RestOptions): Problem[] {
-  const optionPaths = [
-    ...findUnknownOptions(options, API_OPTIONS),
-    ...ensureArray(options.auth).flatMap((auth) =>
-      findUnknownOptions(auth, AUTH_OPTIONS, "auth.")
-    ),
-    ...findUnknownOptions(options.retry, RETRY_OPTIONS, "retry."),
-    ...findUnknownOptions(options.paging, PAGING_OPTIONS, "paging."),
-  ];
-
-  return optionPaths.map((option) =>
-    describeUnknownOption(option, "in `defineApi`, ")
-  );
-}
 
 /** Returns warnings about the parts of a definition that have no effect. */
 export function getDefinitionWarnings(layout: Layout): Problem[] {

@@ -6,10 +6,9 @@
  */
 
 import type { CallContext } from "../components/context.ts";
-import { isRecord } from "../errors/diagnostics.ts";
 import { type DescribingSchema, toJsonSchema } from "../json_schema.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
-import { getChild, toRecord } from "../values/values.ts";
+import { getChild, isRecord, toRecord } from "../values/values.ts";
 
 /**
  * Warns when the script reads a required output that is absent from `state`.

@@ -6,7 +6,8 @@
  */
 
 import type { CallContext } from "../components/context.ts";
-import { hasError, isRecord } from "../errors/diagnostics.ts";
+import { hasError } from "../errors/diagnostics.ts";
+import { isRecord } from "../values/values.ts";
 import { normalizeId } from "./object_id.ts";
 import { takeDiagnostics } from "../protocol/wire.ts";
 

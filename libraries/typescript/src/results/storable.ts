@@ -6,10 +6,9 @@
  */
 
 import type { CreateContext } from "../components/context.ts";
-import { type Diagnostic, isRecord } from "../errors/diagnostics.ts";
-import { jsonReplacer } from "../protocol/json_rpc.ts";
+import type { Diagnostic } from "../errors/diagnostics.ts";
+import { isRecord, jsonReplacer, type PlainObject } from "../values/values.ts";
 import { normalizeId } from "./object_id.ts";
-import type { PlainObject } from "../components/provider.ts";
 import { getMessage } from "../errors/thrown.ts";
 
 /** The fields of a response that hold outputs, and their names in a script. */

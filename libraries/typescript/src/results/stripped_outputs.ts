@@ -6,12 +6,16 @@
  */
 
 import type { CallContext } from "../components/context.ts";
-import { isRecord } from "../errors/diagnostics.ts";
 import { toJsonSchema } from "../json_schema.ts";
 import { warnOnce } from "./results.ts";
 import type { Schema } from "../schema/schema.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
-import { getChild, isContainer, isSameJson } from "../values/values.ts";
+import {
+  getChild,
+  isContainer,
+  isRecord,
+  isSameJson,
+} from "../values/values.ts";
 
 const inputCursors = new WeakMap<Schema, SchemaCursor>();
 

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
+import { isRecord } from "../values/values.ts";
 import { type DescribingSchema, toJsonSchema } from "../json_schema.ts";
 import { isSchema, parse, type Schema } from "../schema/schema.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";

@@ -4,7 +4,6 @@
  * @module
  */
 
-import { jsonReplacer, reviveExactInteger } from "../protocol/json_rpc.ts";
 import {
   collectSecrets,
   collectStrings,
@@ -14,7 +13,13 @@ import {
 } from "../rest/secrets.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import type { JsonObject } from "../json_schema.ts";
-import { getChild, isContainer, toRecord } from "../values/values.ts";
+import {
+  getChild,
+  isContainer,
+  jsonReplacer,
+  reviveExactInteger,
+  toRecord,
+} from "../values/values.ts";
 import type { Exchange, HttpMessage } from "./http_log.ts";
 
 /** Part of the name of a header or a parameter that may hold a credential. */

@@ -13,7 +13,6 @@
  */
 
 import { isCallbackException, observeCallbacks } from "./callbacks.ts";
-import { noteStrayException } from "../connection/connection.ts";
 import { logForErrors } from "./console.ts";
 import type { Diagnostic } from "../errors/diagnostics.ts";
 import { getScriptFrames } from "../errors/frames.ts";
@@ -47,6 +46,13 @@ interface RunningCall {
   failSoon(thrown: unknown): void;
   /** Starts the grace period only if the host cancels the call. */
   failIfCancelled(thrown: unknown): void;
+}
+
+let strayException: string | undefined;
+
+/** Returns the message of the last uncaught exception that belonged to no call. */
+export function getStrayException(): string | undefined {
+  return strayException;
 }
 
 /** The uncaught errors of this process, and the calls that they may block. */
@@ -148,7 +154,7 @@ export class UncaughtErrors {
 
       // Deno never reports an exception in a socket's `close` listener.
       const isOwned = owner !== undefined && this.#calls.has(owner);
-      if (!isOwned) noteStrayException(describe(thrown));
+      if (!isOwned) strayException = describe(thrown);
     });
     return storage;
   }
@@ -180,7 +186,7 @@ export class UncaughtErrors {
 
     const blocked = [...this.#calls].filter((call) => owners.has(call));
     if (blocked.length === 0) {
-      noteStrayException(message);
+      strayException = message;
       for (const call of this.#calls) call.failIfCancelled(thrown);
     } else if (isException === "uncertain" && !wasObserved) {
       for (const call of blocked) call.failIfCancelled(thrown);

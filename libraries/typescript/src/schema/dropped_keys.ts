@@ -8,12 +8,17 @@
  */
 
 import type { CallContext, PlanContext } from "../components/context.ts";
-import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
 import { toJsonSchema } from "../json_schema.ts";
 import { parseLeniently, resolveBranch } from "./lenient.ts";
 import type { Schema } from "./schema.ts";
 import { SchemaCursor } from "./schema_cursor.ts";
-import { getAtPath, isContainer, isSameJson } from "../values/values.ts";
+import {
+  getAtPath,
+  isContainer,
+  isRecord,
+  isSameJson,
+} from "../values/values.ts";
 import {
   describesContainer,
   getChildSchema,

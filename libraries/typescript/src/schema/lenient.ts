@@ -5,7 +5,6 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import { parse, type Schema } from "./schema.ts";
 import {
   createElementFinder,
@@ -15,6 +14,7 @@ import {
 import {
   getChild,
   isContainer,
+  isRecord,
   isSameJson,
   mapChildren,
 } from "../values/values.ts";

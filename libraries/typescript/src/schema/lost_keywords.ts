@@ -5,10 +5,9 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import type { JsonObject } from "../json_schema.ts";
 import { hasSecretMark } from "./secret_marks.ts";
-import { getAtPath, toArray, toRecord } from "../values/values.ts";
+import { getAtPath, isRecord, toArray, toRecord } from "../values/values.ts";
 
 const SENSITIVE = "x-sensitive";
 const BRANCH_KEYWORDS = ["allOf", "anyOf", "oneOf"];

@@ -5,11 +5,8 @@
  * @module
  */
 
-import {
-  type Diagnostic,
-  DiagnosticsError,
-  isRecord,
-} from "../errors/diagnostics.ts";
+import { type Diagnostic, DiagnosticsError } from "../errors/diagnostics.ts";
+import { isRecord } from "../values/values.ts";
 
 /** A validation error reported by a schema. */
 export interface Issue {

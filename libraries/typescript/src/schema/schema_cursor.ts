@@ -4,10 +4,9 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import type { JsonObject } from "../json_schema.ts";
 import { GROUP_NAMES, hasSecretMark } from "./secret_marks.ts";
-import { getAtPath, getChild, toArray } from "../values/values.ts";
+import { getAtPath, getChild, isRecord, toArray } from "../values/values.ts";
 
 /** Decides whether a branch of a union applies to a value. */
 type BranchFilter = (branch: SchemaCursor) => boolean;

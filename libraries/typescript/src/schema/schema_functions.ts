@@ -5,11 +5,11 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import type { JsonObject } from "../json_schema.ts";
 import {
   getChild,
   isContainer,
+  isRecord,
   isSameJson,
   toCanonicalJson,
   toRecord,

@@ -6,7 +6,6 @@
  */
 
 import { runObjectRules } from "./object_rules.ts";
-import type { PlainObject } from "../components/provider.ts";
 import {
   createPropsCheck,
   findViolations,
@@ -20,6 +19,7 @@ import {
   groupByFirstStep,
   isSameJson,
   type Path,
+  type PlainObject,
 } from "../values/values.ts";
 import { joinProps } from "../protocol/wire.ts";
 import {

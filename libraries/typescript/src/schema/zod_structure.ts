@@ -5,9 +5,8 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import type { Schema } from "./schema.ts";
-import { ensureArray, getChild } from "../values/values.ts";
+import { ensureArray, getChild, isRecord } from "../values/values.ts";
 
 /** The fields of a Zod definition that this library reads. */
 export interface Definition {

@@ -4,22 +4,17 @@
  * @module
  */
 
-import type { Caller } from "../components/context.ts";
-import type { FakeRun } from "../define/run.ts";
+import type { Caller, FakeRun } from "../components/context.ts";
 import {
   type Diagnostic,
   type Diagnostics,
   hasError,
   isDiagnostics,
-  isRecord,
 } from "../errors/diagnostics.ts";
-import { code, jsonReplacer, RpcError } from "../protocol/json_rpc.ts";
+import { isRecord, jsonReplacer, type PlainObject } from "../values/values.ts";
+import { code, RpcError } from "../protocol/json_rpc.ts";
 import { normalizeId } from "../results/object_id.ts";
-import {
-  dispatch,
-  type PlainObject,
-  type Provider,
-} from "../components/provider.ts";
+import { dispatch, type Provider } from "../components/provider.ts";
 
 /**
  * For each key of `context.lock`, a promise that all its calls have finished.

@@ -6,9 +6,9 @@
 
 import type { Diagnostic } from "../errors/diagnostics.ts";
 import { normalizeId } from "../results/object_id.ts";
-import { lifecycle, type PlainObject } from "../components/provider.ts";
+import { lifecycle } from "../components/provider.ts";
 import type { PlanType, ResourceProvider } from "../components/resource.ts";
-import { getChild } from "../values/values.ts";
+import { getChild, type PlainObject } from "../values/values.ts";
 import { joinSensitive } from "../protocol/wire.ts";
 import {
   call,

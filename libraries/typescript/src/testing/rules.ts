@@ -6,20 +6,20 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import {
   areEquivalent,
   differsInPresence,
   getElementTraits,
   pairElements,
 } from "../values/equality.ts";
-import type { PlainObject } from "../components/provider.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,
   getChild,
   isContainer,
   isEmpty,
+  isRecord,
+  type PlainObject,
   toArray,
 } from "../values/values.ts";
 

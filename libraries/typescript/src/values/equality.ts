@@ -5,7 +5,6 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
 import { ElementIndex, type Traits } from "./element_index.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { parseTimestamp } from "./timestamp.ts";
@@ -13,6 +12,7 @@ import {
   getChild,
   isContainer,
   isEmpty,
+  isRecord,
   isSameJson,
   toCanonicalJson,
 } from "./values.ts";

@@ -4,11 +4,44 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
-import { jsonReplacer } from "../protocol/json_rpc.ts";
+/** The fields of a protocol request or response. */
+export type PlainObject = Record<string, unknown>;
 
 /** The field names and indexes that lead to a part of a value. */
 export type Path = readonly (string | number)[];
+
+// Since ES2025, but not yet among TypeScript's declarations everywhere.
+const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
+
+/**
+ * A JSON replacer that writes a `bigint` as a number, a `Set` as an array and a
+ * `Map` as an object.
+ */
+export function jsonReplacer(_key: string, value: unknown): unknown {
+  if (value instanceof Set) return [...value];
+  if (value instanceof Map) return Object.fromEntries(value);
+  if (typeof value === "bigint") return rawJSON(value.toString());
+  return value;
+}
+
+/** A JSON number without a fraction or an exponent, such as `-12`. */
+const INTEGER_LITERAL = /^-?\d+$/;
+
+/** A JSON reviver that reads an integer beyond the safe range as a `bigint`. */
+export function reviveExactInteger(
+  this: unknown,
+  _key: string,
+  value: unknown,
+  context?: { source?: string },
+): unknown {
+  if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
+
+  // `value` may be rounded already, so parse the original JSON text.
+  const source = context?.source;
+  if (source === undefined || !INTEGER_LITERAL.test(source)) return value;
+
+  return BigInt(source);
+}
 
 /** Whether two values have the same JSON, apart from the order of keys. */
 export function isSameJson(left: unknown, right: unknown): boolean {
@@ -32,6 +65,11 @@ function sortKeys(key: string, value: unknown): unknown {
   const entries = Object.entries(json);
   entries.sort(([left], [right]) => left < right ? -1 : 1);
   return Object.fromEntries(entries);
+}
+
+/** Whether a value is an object other than an array. */
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Whether a value is an array or a plain object. */

@@ -12,7 +12,7 @@
  * @module
  */
 
-import { disableConcurrencyByDefault } from "./src/protocol/server.ts";
+import { disableConcurrencyByDefault } from "./src/components/server.ts";
 
 disableConcurrencyByDefault();
 

@@ -63,11 +63,11 @@ export type {
   ReadContext,
   RunOptions,
   UpdateContext,
-} from "./src/components/context.ts";
+} from "./src/protocol/context.ts";
 export * from "./src/components/datasource.ts";
 export * from "./src/define/action.ts";
 export type { Builder, ComponentOptions } from "./src/define/builder.ts";
-export type { Call, PropsCall } from "./src/define/call.ts";
+export type { Call, PropsCall } from "./src/call/call.ts";
 export * from "./src/define/data_source.ts";
 export * from "./src/define/ephemeral_resource.ts";
 export type * from "./src/define/keyed_types.ts";
@@ -79,12 +79,12 @@ export type {
   ResourceDefinition,
   UpdateCall,
 } from "./src/define/resource_types.ts";
-export type { WaitOptions } from "./src/define/wait.ts";
+export type { WaitOptions } from "./src/call/wait.ts";
 export type {
   DescriptionOptions,
   FunctionDescription,
   ParameterDescription,
-} from "./src/protocol/describe.ts";
+} from "./src/components/describe.ts";
 export {
   type Diagnostic,
   type Diagnostics,
@@ -100,7 +100,7 @@ export type {
   JsonSchemaKeywords,
   JsonType,
 } from "./src/json_schema.ts";
-export type { ObjectId } from "./src/results/object_id.ts";
+export type { ObjectId } from "./src/values/object_id.ts";
 export { Provider, type ProviderOptions } from "./src/components/provider.ts";
 export * from "./src/components/resource.ts";
 export type { Infer, Schema } from "./src/schema/schema.ts";

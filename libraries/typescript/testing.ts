@@ -22,7 +22,7 @@
 
 import { closeConnections } from "./src/connection/connection.ts";
 import { restoreConsole } from "./src/runtime/console.ts";
-import { disableServer } from "./src/protocol/server.ts";
+import { disableServer } from "./src/components/server.ts";
 
 disableServer();
 restoreConsole();
@@ -31,7 +31,7 @@ restoreConsole();
 Reflect.get(Deno.test, "afterEach")?.(closeConnections);
 
 export { closeConnections };
-export type { FakeRun } from "./src/components/context.ts";
+export type { FakeRun } from "./src/protocol/context.ts";
 export { invoke, type Invoked } from "./src/testing/action.ts";
 export { call, type CallOptions, OperationFailed } from "./src/testing/call.ts";
 export { configure } from "./src/testing/configure.ts";

@@ -18,7 +18,7 @@ export type {
   Stored,
   WriteResult,
 } from "../src/define/resource_types.ts";
-export type { Condition } from "../src/define/wait.ts";
+export type { Condition } from "../src/call/wait.ts";
 export type { PlainObject } from "../src/values/values.ts";
 export type {
   InferInput,

@@ -15,7 +15,7 @@ import {
   type Router,
   serve,
   type Served,
-} from "./protocol/server.ts";
+} from "./components/server.ts";
 
 /** Imports a script. */
 export type Loader = () => Promise<{ default?: unknown }>;

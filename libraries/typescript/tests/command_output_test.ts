@@ -2,7 +2,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { z } from "@zod/zod";
 import { action } from "../src/define/action.ts";
-import type { Call } from "../src/define/call.ts";
+import type { Call } from "../src/call/call.ts";
 import { isUnanswered } from "../src/errors/unanswered.ts";
 import { invoke } from "../testing.ts";
 

@@ -1,6 +1,6 @@
 // Checks the names that the plugin must judge alike.
 import { deepEqual } from "node:assert/strict";
-import { isCredentialName } from "../src/rest/secrets.ts";
+import { isCredentialName } from "../src/schema/secrets.ts";
 import names from "./credential_names.json" with { type: "json" };
 
 Deno.test("recognizes the plugin's credential names and two headers", () => {

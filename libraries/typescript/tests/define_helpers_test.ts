@@ -1,8 +1,8 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { CommandError } from "../mod.ts";
 import "../testing.ts";
-import { createContext } from "../src/components/context.ts";
-import { createCall } from "../src/define/call.ts";
+import { createContext } from "../src/protocol/context.ts";
+import { createCall } from "../src/call/call.ts";
 import { isUnanswered } from "../src/errors/unanswered.ts";
 
 function startCall() {

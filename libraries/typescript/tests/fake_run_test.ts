@@ -1,6 +1,6 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { CommandError, DatasourceProvider, ResourceProvider } from "../mod.ts";
-import { createCall } from "../src/define/call.ts";
+import { createCall } from "../src/call/call.ts";
 import { type FakeRun, read, resource } from "../testing.ts";
 
 const lookup = new DatasourceProvider<object, { text: string }>({

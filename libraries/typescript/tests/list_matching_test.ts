@@ -1,7 +1,7 @@
 // The indexed matchers of list elements choose the same pairs as the plain ones.
 import { deepEqual, equal } from "node:assert/strict";
 import type { Json } from "../rest.ts";
-import { getElementTraits, pairElements } from "../src/values/equality.ts";
+import { getElementTraits, pairElements } from "../src/schema/equality.ts";
 import { Comparison } from "../src/rest/comparison.ts";
 import { findCounterparts } from "../src/rest/counterparts.ts";
 import {

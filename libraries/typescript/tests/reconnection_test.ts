@@ -7,8 +7,8 @@ import {
 } from "node:assert/strict";
 import { type Connection, connection } from "../mod.ts";
 import { defineApi } from "../rest.ts";
-import { createContext, fakeRun } from "../src/components/context.ts";
-import { createCall } from "../src/define/call.ts";
+import { createContext, fakeRun } from "../src/protocol/context.ts";
+import { createCall } from "../src/call/call.ts";
 import { closeConnections } from "../testing.ts";
 import { Child } from "./child.ts";
 import { fakeApi } from "./fake_api.ts";

@@ -3,7 +3,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { z } from "@zod/zod";
 import { closeConnections, connection } from "../src/connection/connection.ts";
 import { action } from "../src/define/action.ts";
-import type { Call } from "../src/define/call.ts";
+import type { Call } from "../src/call/call.ts";
 import { ephemeralResource } from "../src/define/ephemeral_resource.ts";
 import type { Diagnostic } from "../src/errors/diagnostics.ts";
 import { call, type FakeRun, invoke } from "../testing.ts";

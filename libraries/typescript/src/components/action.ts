@@ -4,11 +4,8 @@
  * @module
  */
 
-import type { CallContext } from "./context.ts";
-import {
-  createSchemaMethods,
-  type DescriptionOptions,
-} from "../protocol/describe.ts";
+import type { CallContext } from "../protocol/context.ts";
+import { createSchemaMethods, type DescriptionOptions } from "./describe.ts";
 import type { Diagnostics } from "../errors/diagnostics.ts";
 import type { DescribingSchema } from "../json_schema.ts";
 import type { AcceptedActionMethods } from "./method_types.ts";

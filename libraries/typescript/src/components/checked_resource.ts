@@ -10,7 +10,7 @@ import type {
   CreateContext,
   PlanContext,
   ReadContext,
-} from "./context.ts";
+} from "../protocol/context.ts";
 import {
   type Diagnostic,
   DiagnosticsError,
@@ -27,7 +27,7 @@ import {
   hasOwnOutputs,
   watchMissingOutputs,
 } from "../results/missing_outputs.ts";
-import { normalizeId } from "../results/object_id.ts";
+import { normalizeId } from "../values/object_id.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import { parseLeniently, parseOutput, toInput } from "../schema/lenient.ts";
 import type { PlanType, ResourceMethods } from "./resource.ts";

@@ -4,12 +4,12 @@
  * @module
  */
 
-import type { CallContext } from "./context.ts";
+import type { CallContext } from "../protocol/context.ts";
 import {
   createSchemaMethods,
   type DescriptionOptions,
   toComponentSchemas,
-} from "../protocol/describe.ts";
+} from "./describe.ts";
 import type { Diagnostics } from "../errors/diagnostics.ts";
 import type { DescribingSchema } from "../json_schema.ts";
 import { type Methods, Provider } from "./provider.ts";

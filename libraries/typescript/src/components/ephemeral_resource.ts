@@ -4,12 +4,12 @@
  * @module
  */
 
-import type { CallContext } from "./context.ts";
+import type { CallContext } from "../protocol/context.ts";
 import {
   createSchemaMethods,
   type DescriptionOptions,
   toComponentSchemas,
-} from "../protocol/describe.ts";
+} from "./describe.ts";
 import type { Diagnostics } from "../errors/diagnostics.ts";
 import { isRecord, type PlainObject } from "../values/values.ts";
 import { RpcError } from "../protocol/json_rpc.ts";

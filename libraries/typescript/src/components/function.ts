@@ -8,7 +8,7 @@ import {
   createFunctionSchemaMethods,
   type DescriptionOptions,
   type FunctionDescription,
-} from "../protocol/describe.ts";
+} from "./describe.ts";
 import { code, RpcError } from "../protocol/json_rpc.ts";
 import { Provider } from "./provider.ts";
 import type { PlainObject } from "../values/values.ts";

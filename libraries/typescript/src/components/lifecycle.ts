@@ -6,7 +6,7 @@
  */
 
 import type { AnyResource } from "./checked_resource.ts";
-import type { UpdateContext } from "./context.ts";
+import type { UpdateContext } from "../protocol/context.ts";
 import type { Diagnostic } from "../errors/diagnostics.ts";
 import { takeValue } from "../protocol/wire.ts";
 

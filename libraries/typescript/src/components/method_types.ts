@@ -12,7 +12,7 @@ import type {
   PlanContext,
   ReadContext,
   UpdateContext,
-} from "./context.ts";
+} from "../protocol/context.ts";
 import type { Diagnostics } from "../errors/diagnostics.ts";
 import type { EphemeralResourceProviderMethods } from "./ephemeral_resource.ts";
 import type {

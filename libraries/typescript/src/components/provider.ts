@@ -11,8 +11,8 @@ import {
   type CreateContext,
   createContext,
   warnAboutPendingCommands,
-} from "./context.ts";
-import { addFacts } from "../protocol/describe.ts";
+} from "../protocol/context.ts";
+import { addFacts } from "./describe.ts";
 import {
   type Diagnostic,
   type Diagnostics,
@@ -23,7 +23,7 @@ import {
 import { isRecord, type PlainObject } from "../values/values.ts";
 import { RpcError } from "../protocol/json_rpc.ts";
 import type { Lifecycle } from "./lifecycle.ts";
-import { serveSoon } from "../protocol/server.ts";
+import { serveSoon } from "./server.ts";
 import { type Awaitable, joinSensitive } from "../protocol/wire.ts";
 
 // The host loads this module, but a release only contains the imported ones.

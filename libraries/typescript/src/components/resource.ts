@@ -14,12 +14,12 @@ import {
   type ReadContext,
   reportWrite,
   type UpdateContext,
-} from "./context.ts";
+} from "../protocol/context.ts";
 import {
   createSchemaMethods,
   type DescriptionOptions,
   KEY_PROPS,
-} from "../protocol/describe.ts";
+} from "./describe.ts";
 import { type Diagnostics, hasError } from "../errors/diagnostics.ts";
 import type { Fixes } from "./fixes.ts";
 import { RpcError } from "../protocol/json_rpc.ts";
@@ -35,7 +35,7 @@ import {
   hasOwnOutputs,
   watchMissingOutputs,
 } from "../results/missing_outputs.ts";
-import { normalizeId } from "../results/object_id.ts";
+import { normalizeId } from "../values/object_id.ts";
 import { facts, lifecycle, type Methods, Provider } from "./provider.ts";
 import { checkClassResults } from "../results/results.ts";
 import { reportIdOnError, withStorableOutputs } from "../results/storable.ts";

@@ -8,7 +8,7 @@
 import { REFUSES_LOSS } from "./provider.ts";
 import { type ActionOptions, ActionProvider } from "./action.ts";
 import { type AnyResource, createCheckedResource } from "./checked_resource.ts";
-import type { CallContext } from "./context.ts";
+import type { CallContext } from "../protocol/context.ts";
 import {
   type DatasourceOptions,
   DatasourceProvider,

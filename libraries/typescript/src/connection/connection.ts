@@ -11,15 +11,15 @@ import {
   type SessionScope,
 } from "./connection_session.ts";
 import { logForErrors } from "../runtime/console.ts";
-import type { CallContext } from "../components/context.ts";
-import type { Call } from "../define/call.ts";
+import type { CallContext } from "../protocol/context.ts";
+import type { Call } from "../call/call.ts";
 import {
   ConnectionCycleError,
   rejectUnknownNames,
-} from "../define/mistakes.ts";
-import { getScope } from "../define/wait_scope.ts";
+} from "../errors/mistakes.ts";
+import { getScope } from "../runtime/wait_scope.ts";
 import { getScriptFrames } from "../errors/frames.ts";
-import { unlessAborted } from "../rest/waiting.ts";
+import { unlessAborted } from "../runtime/waiting.ts";
 import { getStrayException } from "../runtime/uncaught.ts";
 
 /**

@@ -13,9 +13,9 @@ import {
   pendingCommands,
   reportSecret,
   watchCommand,
-} from "../components/context.ts";
-import { createCall } from "../define/call.ts";
-import { getScope, runInScope, type WaitScope } from "../define/wait_scope.ts";
+} from "../protocol/context.ts";
+import { createCall } from "../call/call.ts";
+import { getScope, runInScope, type WaitScope } from "../runtime/wait_scope.ts";
 import { getMessage } from "../errors/thrown.ts";
 
 /** The sessions that must be closed, in the order in which they opened. */

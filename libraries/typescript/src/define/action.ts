@@ -12,8 +12,8 @@ import {
   createBuilder,
   rejectNonSchemas,
 } from "./builder.ts";
-import { createCall, type PropsCall } from "./call.ts";
-import { throwReturnedErrors } from "./mistakes.ts";
+import { createCall, type PropsCall } from "../call/call.ts";
+import { throwReturnedErrors } from "../errors/mistakes.ts";
 
 /** The method of an action. */
 export interface ActionDefinition<TProps> {

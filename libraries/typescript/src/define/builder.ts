@@ -4,11 +4,11 @@
  * @module
  */
 
-import type { DescriptionOptions } from "../protocol/describe.ts";
-import { COMPONENT_OPTIONS } from "../components/known_options.ts";
+import type { DescriptionOptions } from "../components/describe.ts";
+import { COMPONENT_OPTIONS } from "../errors/known_options.ts";
 import type { Provider } from "../components/provider.ts";
 import { type Infer, type InferInput, isSchema } from "../schema/schema.ts";
-import { rejectUnknownNames } from "./mistakes.ts";
+import { rejectUnknownNames } from "../errors/mistakes.ts";
 
 /** The options of every kind of component. */
 export interface ComponentOptions extends DescriptionOptions {

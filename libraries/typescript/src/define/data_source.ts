@@ -15,7 +15,7 @@ import {
   rejectNonSchemas,
   type Returned,
 } from "./builder.ts";
-import { createCall, type PropsCall } from "./call.ts";
+import { createCall, type PropsCall } from "../call/call.ts";
 
 /** The method of a data source. */
 export interface DataSourceDefinition<TProps, TResult> {

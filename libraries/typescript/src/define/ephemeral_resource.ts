@@ -19,8 +19,8 @@ import {
   rejectNonSchemas,
   type Returned,
 } from "./builder.ts";
-import { type Call, createCall, type PropsCall } from "./call.ts";
-import { throwReturnedErrors } from "./mistakes.ts";
+import { type Call, createCall, type PropsCall } from "../call/call.ts";
+import { throwReturnedErrors } from "../errors/mistakes.ts";
 
 const NAMES: ComponentNames = { methods: ["open", "renew", "close"] };
 

@@ -11,9 +11,9 @@ import {
   commandHost,
   interruption,
   isTrial,
-} from "../components/context.ts";
+} from "../protocol/context.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
-import { pause } from "./wait.ts";
+import { pause } from "../call/wait.ts";
 
 /** The parts of a call that a wait depends on. */
 type Waiter = Pick<

@@ -4,13 +4,13 @@
  * @module
  */
 
-import { callLock, rawRequest, reportWrite } from "../components/context.ts";
-import { KEY_PROPS } from "../protocol/describe.ts";
+import { callLock, rawRequest, reportWrite } from "../protocol/context.ts";
+import { KEY_PROPS } from "../components/describe.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
-import { normalizeId, type ObjectId } from "../results/object_id.ts";
+import { normalizeId, type ObjectId } from "../values/object_id.ts";
 import { rejectInvalidResult, warnOnce } from "../results/results.ts";
 import { getChild, isRecord, isSameJson, toRecord } from "../values/values.ts";
-import type { Call, PropsCall } from "./call.ts";
+import type { Call, PropsCall } from "../call/call.ts";
 import {
   createExistsError,
   ensureStillExists,
@@ -18,7 +18,7 @@ import {
 } from "./guards.ts";
 import { fill, type Key, type KeyTemplate } from "./key_template.ts";
 import type { KeyedCall, KeyedResourceDefinition } from "./keyed_types.ts";
-import { throwReturnedErrors } from "./mistakes.ts";
+import { throwReturnedErrors } from "../errors/mistakes.ts";
 import type { AnyDefinition } from "./resource_methods.ts";
 import type { PlanCall } from "./resource_types.ts";
 

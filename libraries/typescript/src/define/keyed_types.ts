@@ -4,10 +4,10 @@
  * @module
  */
 
-import type { ObjectId } from "../results/object_id.ts";
+import type { ObjectId } from "../values/object_id.ts";
 import type { ListItem } from "../components/resource.ts";
 import type { Awaitable } from "../protocol/wire.ts";
-import type { PropsCall } from "./call.ts";
+import type { PropsCall } from "../call/call.ts";
 import type {
   Exact,
   ListCall,

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { KEY_PROPS } from "../protocol/describe.ts";
+import { KEY_PROPS } from "../components/describe.ts";
 import { facts, lifecycle, REFUSES_LOSS } from "../components/provider.ts";
 import type { Infer, Schema } from "../schema/schema.ts";
 import {

@@ -9,13 +9,13 @@ import {
   RANDOM_ID,
   STORED_STATE,
 } from "../components/checked_resource.ts";
-import type { CallContext } from "../components/context.ts";
-import { normalizeId, type ObjectId } from "../results/object_id.ts";
+import type { CallContext } from "../protocol/context.ts";
+import { normalizeId, type ObjectId } from "../values/object_id.ts";
 import { checkResult, rejectInvalidResult } from "../results/results.ts";
 import { reportIdOnError } from "../results/storable.ts";
 import { toRecord } from "../values/values.ts";
-import { createCall } from "./call.ts";
-import { throwReturnedErrors } from "./mistakes.ts";
+import { createCall } from "../call/call.ts";
+import { throwReturnedErrors } from "../errors/mistakes.ts";
 import type { ResourceDefinition } from "./resource_types.ts";
 
 /** The methods of a resource, after the builder has checked their types. */

@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { CreateContext, PlanContext } from "../components/context.ts";
-import type { ObjectId } from "../results/object_id.ts";
+import type { CreateContext, PlanContext } from "../protocol/context.ts";
+import type { ObjectId } from "../values/object_id.ts";
 import type {
   FindResult,
   ListItem,
@@ -15,7 +15,7 @@ import type {
   Subset,
 } from "../components/resource.ts";
 import type { Awaitable } from "../protocol/wire.ts";
-import type { Call, PropsCall } from "./call.ts";
+import type { Call, PropsCall } from "../call/call.ts";
 
 /** Props as they are stored, without the write-only ones. */
 export type Stored<TProps> = TProps extends unknown

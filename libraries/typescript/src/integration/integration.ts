@@ -10,7 +10,7 @@ import {
   type Handler,
   RpcError,
 } from "../protocol/json_rpc.ts";
-import { serveWhenLoaded, shutDown } from "../protocol/server.ts";
+import { serveWhenLoaded, shutDown } from "../components/server.ts";
 import { getMessage } from "../errors/thrown.ts";
 import { toRecord } from "../values/values.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";

@@ -8,7 +8,7 @@ import {
   describeUnknownOption,
   findUnknownOptions,
   type Problem,
-} from "../components/known_options.ts";
+} from "../errors/known_options.ts";
 import { ensureArray } from "../values/values.ts";
 import type { Paging, RestOptions } from "./options.ts";
 

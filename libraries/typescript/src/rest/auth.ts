@@ -10,7 +10,7 @@ import {
   isConnection,
   reopen,
 } from "../connection/connection.ts";
-import { type CallContext, reportSecret } from "../components/context.ts";
+import { type CallContext, reportSecret } from "../protocol/context.ts";
 import { NetworkError, RestError } from "./error.ts";
 import { setHeader } from "./headers.ts";
 import type { Json, RequestOptions } from "./options.ts";

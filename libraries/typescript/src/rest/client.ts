@@ -5,7 +5,7 @@
  */
 
 import type { ProviderConfig } from "../config.ts";
-import type { CallContext } from "../components/context.ts";
+import type { CallContext } from "../protocol/context.ts";
 import { getChild } from "../values/values.ts";
 import { acceptInvalidText, describeRequest, RestError } from "./error.ts";
 import type {
@@ -20,11 +20,11 @@ import type {
 } from "./options.ts";
 import { iterateItems, type Listing } from "./paging.ts";
 import { isWebPage } from "./reason.ts";
-import { collectStrings } from "./secrets.ts";
+import { collectStrings } from "../schema/secrets.ts";
 import { Session } from "./session.ts";
-import { splitProblems } from "../components/known_options.ts";
+import { splitProblems } from "../errors/known_options.ts";
 import { getApiWarnings } from "./api_warnings.ts";
-import { getBackoffDelay, sleep, unlessAborted } from "./waiting.ts";
+import { getBackoffDelay, sleep, unlessAborted } from "../runtime/waiting.ts";
 
 const MAX_POLL_INTERVAL = 10_000;
 

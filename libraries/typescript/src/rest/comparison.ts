@@ -12,7 +12,7 @@ import {
   getElementTraits,
   pairElements,
   type Side,
-} from "../values/equality.ts";
+} from "../schema/equality.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import type { SchemaFunctions } from "../schema/schema_functions.ts";
 import {

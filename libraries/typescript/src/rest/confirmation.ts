@@ -22,7 +22,7 @@ import { extractProps, lacksOutputs } from "./conversion.ts";
 import { RestError } from "./error.ts";
 import { isKeptWhenRemoved } from "./fields.ts";
 import type { Remote } from "./remote.ts";
-import { redact } from "./secrets.ts";
+import { redact } from "../schema/secrets.ts";
 import { isVariantField } from "./variants.ts";
 
 // Times are in milliseconds.

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { type CreateContext, reportWrite } from "../components/context.ts";
+import { type CreateContext, reportWrite } from "../protocol/context.ts";
 import { createExistsError } from "../define/guards.ts";
 import { collectKeys, getChild } from "../values/values.ts";
 import { type JobStatus, pollUntilVisible } from "./confirmation.ts";

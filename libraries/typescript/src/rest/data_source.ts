@@ -4,9 +4,9 @@
  * @module
  */
 
-import type { CallContext } from "../components/context.ts";
+import type { CallContext } from "../protocol/context.ts";
 import { DatasourceProvider } from "../components/datasource.ts";
-import type { DescriptionOptions } from "../protocol/describe.ts";
+import type { DescriptionOptions } from "../components/describe.ts";
 import { warnAboutDroppedKeys } from "../schema/dropped_keys.ts";
 import { parseLeniently } from "../schema/lenient.ts";
 import type { PlainObject } from "../values/values.ts";

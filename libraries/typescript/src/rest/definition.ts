@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { CallContext } from "../components/context.ts";
+import type { CallContext } from "../protocol/context.ts";
 import type { ResourceProviderMethods } from "../components/resource.ts";
 import type { Infer, Schema } from "../schema/schema.ts";
 import type { StateOf, ZodResourceOptions } from "../components/zod.ts";

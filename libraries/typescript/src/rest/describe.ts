@@ -4,8 +4,8 @@
  * @module
  */
 
-import { splitProblems } from "../components/known_options.ts";
-import { addFacts } from "../protocol/describe.ts";
+import { splitProblems } from "../errors/known_options.ts";
+import { addFacts } from "../components/describe.ts";
 import {
   ensureArray,
   getAtPath,

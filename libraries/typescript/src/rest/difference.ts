@@ -7,7 +7,7 @@
 
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import type { Remote } from "./remote.ts";
-import { isCredentialName } from "./secrets.ts";
+import { isCredentialName } from "../schema/secrets.ts";
 
 /** The ways in which servers commonly normalize a string, by description. */
 const NORMALIZATIONS: Record<string, (text: string) => string> = {

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { normalizeId } from "../results/object_id.ts";
+import { normalizeId } from "../values/object_id.ts";
 import { getChild, isContainer, isSameJson } from "../values/values.ts";
 import { isAlike, pollUntilVisible } from "./confirmation.ts";
 import { mayMeanMissing } from "./error.ts";
@@ -14,7 +14,7 @@ import { getReason } from "./lost_create.ts";
 import { mayHaveMask } from "./masks.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
-import { collectStrings } from "./secrets.ts";
+import { collectStrings } from "../schema/secrets.ts";
 
 /** The start of a URL or an absolute path: `http://`, `https://` or `/`. */
 const LINK_START = /^(https?:\/)?\//;

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { PlanContext } from "../components/context.ts";
+import type { PlanContext } from "../protocol/context.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {

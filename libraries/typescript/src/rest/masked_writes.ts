@@ -4,7 +4,7 @@
  * @module
  */
 
-import { objectOrigin } from "../components/context.ts";
+import { objectOrigin } from "../protocol/context.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
@@ -32,7 +32,7 @@ import {
   unmask,
 } from "./masks.ts";
 import type { Remote } from "./remote.ts";
-import { isCredentialName } from "./secrets.ts";
+import { isCredentialName } from "../schema/secrets.ts";
 
 /** The name of a boolean that makes a variable secret. */
 const SECRET_FLAG = /^(is_?)?(hidden|masked|secret|secured?|sensitive)$/i;

@@ -5,7 +5,7 @@
  */
 
 import { ElementIndex, type Traits } from "../values/element_index.ts";
-import { areEqualByRule } from "../values/equality.ts";
+import { areEqualByRule } from "../schema/equality.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,
@@ -20,7 +20,7 @@ import {
   toCanonicalJson,
 } from "../values/values.ts";
 import { omitUndefined } from "../protocol/wire.ts";
-import { isCredentialName } from "./secrets.ts";
+import { isCredentialName } from "../schema/secrets.ts";
 
 /** A placeholder for a whole secret, such as `****` or `[redacted]`. */
 const MASK =

@@ -9,7 +9,7 @@ import type { Step } from "../schema/schema.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { getAtPath, isContainer, jsonReplacer } from "../values/values.ts";
 import type { Layout } from "./layout.ts";
-import { collectSecrets, isCredentialName } from "./secrets.ts";
+import { collectSecrets, isCredentialName } from "../schema/secrets.ts";
 
 /** The effect of an invalid output, and its fix. */
 export const MISTYPED_OUTPUT_ADVICE =

@@ -9,7 +9,7 @@ import {
   type CallContext,
   rawRequest,
   type UpdateContext,
-} from "../components/context.ts";
+} from "../protocol/context.ts";
 import type { Step } from "../schema/schema.ts";
 import {
   getAtPath,

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { sleep } from "./waiting.ts";
+import { sleep } from "../runtime/waiting.ts";
 
 /** A `Retry-After` value such as `120` or `1.5`, or `5, 5` from a repeated header. */
 const SECONDS = /^\d+(\.\d+)?($|,)/;

@@ -5,7 +5,7 @@
  */
 
 import { isContainer, isRecord } from "../values/values.ts";
-import { isCredentialName, redact } from "./secrets.ts";
+import { isCredentialName, redact } from "../schema/secrets.ts";
 
 /** The number of characters after which an explanation is cut off. */
 const MAX_LENGTH = 1000;

@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { CallContext } from "../components/context.ts";
-import { normalizeId } from "../results/object_id.ts";
+import type { CallContext } from "../protocol/context.ts";
+import { normalizeId } from "../values/object_id.ts";
 import { logsBodies } from "../runtime/http_log.ts";
 import {
   ensureArray,
@@ -36,7 +36,7 @@ import type { Index, SharedListings } from "./listings.ts";
 import type { Json, RestResponse } from "./options.ts";
 import { iterateItems, type Listing } from "./paging.ts";
 import { extractReason } from "./reason.ts";
-import { collectSecrets } from "./secrets.ts";
+import { collectSecrets } from "../schema/secrets.ts";
 import { withStepHint } from "./step_hints.ts";
 import { expand, getPlaceholders, type Parameters } from "./template.ts";
 import { addSecretFields, isSecretField } from "../runtime/http_redaction.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { objectOrigin, type PlanContext } from "../components/context.ts";
+import { objectOrigin, type PlanContext } from "../protocol/context.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
 import { getChild, type PlainObject } from "../values/values.ts";
 import type { Pair } from "./comparison.ts";

@@ -14,7 +14,7 @@ import {
   interruption,
   rawRequest,
   type ReadContext,
-} from "../components/context.ts";
+} from "../protocol/context.ts";
 import type { Diagnostic } from "../errors/diagnostics.ts";
 import type { Fixes } from "../components/fixes.ts";
 import type { JsonSchema } from "../json_schema.ts";

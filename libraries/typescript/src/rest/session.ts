@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { CallContext } from "../components/context.ts";
-import { getScope } from "../define/wait_scope.ts";
+import type { CallContext } from "../protocol/context.ts";
+import { getScope } from "../runtime/wait_scope.ts";
 import { logsRequests } from "../runtime/http_log.ts";
 import { ensureArray, reviveExactInteger } from "../values/values.ts";
 import { type BasicAuth, Credentials, type RenewableToken } from "./auth.ts";
@@ -34,7 +34,7 @@ import {
 import { parseRetryAfter, RateLimit } from "./rate_limit.ts";
 import { isWebPage } from "./reason.ts";
 import { logRequest } from "./request_log.ts";
-import { collectSecrets, redact } from "./secrets.ts";
+import { collectSecrets, redact } from "../schema/secrets.ts";
 import {
   getNetworkReason,
   type Head,
@@ -43,7 +43,7 @@ import {
   type Reply,
   Transport,
 } from "./transport.ts";
-import { getBackoffDelay, sleep, unlessAborted } from "./waiting.ts";
+import { getBackoffDelay, sleep, unlessAborted } from "../runtime/waiting.ts";
 
 const IDEMPOTENT_METHODS = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"];
 const RETRIED_STATUSES = [408, 429, 502, 503, 504];

@@ -9,7 +9,7 @@ import {
   type CallContext,
   objectOrigin,
   rawRequest,
-} from "../components/context.ts";
+} from "../protocol/context.ts";
 import { type Diagnostic, DiagnosticsError } from "../errors/diagnostics.ts";
 import type { Step } from "../schema/schema.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";

@@ -44,7 +44,7 @@ import {
 import { findOmissions } from "./omissions.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { needsMergePatch, warnAboutKeptValues } from "./removals.ts";
-import { collectSecrets } from "./secrets.ts";
+import { collectSecrets } from "../schema/secrets.ts";
 import { ensureNoValueLost } from "./unreadable.ts";
 import {
   type Found,

@@ -10,7 +10,7 @@ import {
   findUnknownOptions,
   type Problem,
   type UnknownOption,
-} from "../components/known_options.ts";
+} from "../errors/known_options.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { PAGING_OPTIONS } from "./api_warnings.ts";
 import { validateEncoding } from "./encoding.ts";

@@ -15,7 +15,7 @@ import type { Layout, StepName } from "./layout.ts";
 import type { Remote } from "./remote.ts";
 import type { Session } from "./session.ts";
 import { getPlaceholders } from "./template.ts";
-import { unlessAborted } from "./waiting.ts";
+import { unlessAborted } from "../runtime/waiting.ts";
 
 /**
  * How long calls share a successful request, in milliseconds. The path is often

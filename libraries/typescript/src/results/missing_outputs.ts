@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { CallContext } from "../components/context.ts";
+import type { CallContext } from "../protocol/context.ts";
 import { type DescribingSchema, toJsonSchema } from "../json_schema.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import { getChild, isRecord, toRecord } from "../values/values.ts";

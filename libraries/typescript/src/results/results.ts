@@ -5,10 +5,10 @@
  * @module
  */
 
-import type { CallContext } from "../components/context.ts";
+import type { CallContext } from "../protocol/context.ts";
 import { hasError } from "../errors/diagnostics.ts";
 import { isRecord } from "../values/values.ts";
-import { normalizeId } from "./object_id.ts";
+import { normalizeId } from "../values/object_id.ts";
 import { takeDiagnostics } from "../protocol/wire.ts";
 
 /** The test for each type of field. A schema or the host checks `any`. */

@@ -5,10 +5,10 @@
  * @module
  */
 
-import type { CreateContext } from "../components/context.ts";
+import type { CreateContext } from "../protocol/context.ts";
 import type { Diagnostic } from "../errors/diagnostics.ts";
 import { isRecord, jsonReplacer, type PlainObject } from "../values/values.ts";
-import { normalizeId } from "./object_id.ts";
+import { normalizeId } from "../values/object_id.ts";
 import { getMessage } from "../errors/thrown.ts";
 
 /** The fields of a response that hold outputs, and their names in a script. */

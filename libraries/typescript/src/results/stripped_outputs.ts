@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { CallContext } from "../components/context.ts";
+import type { CallContext } from "../protocol/context.ts";
 import { toJsonSchema } from "../json_schema.ts";
 import { warnOnce } from "./results.ts";
 import type { Schema } from "../schema/schema.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { getScope } from "../define/wait_scope.ts";
+import { getScope } from "./wait_scope.ts";
 import {
   collectResultSecrets,
   describeMessages,

@@ -10,7 +10,7 @@ import {
   isCredentialName,
   redactValues,
   REPLACEMENT,
-} from "../rest/secrets.ts";
+} from "../schema/secrets.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import type { JsonObject } from "../json_schema.ts";
 import {

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { hasDeniedWrite } from "../errors/denied_commands.ts";
+import { hasDeniedWrite } from "./denied_commands.ts";
 import {
   type Exchange,
   logExchange,

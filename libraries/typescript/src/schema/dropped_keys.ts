@@ -7,7 +7,7 @@
  * @module
  */
 
-import type { CallContext, PlanContext } from "../components/context.ts";
+import type { CallContext, PlanContext } from "../protocol/context.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
 import { toJsonSchema } from "../json_schema.ts";
 import { parseLeniently, resolveBranch } from "./lenient.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Caller, FakeRun } from "../components/context.ts";
+import type { Caller, FakeRun } from "../protocol/context.ts";
 import {
   type Diagnostic,
   type Diagnostics,
@@ -13,7 +13,7 @@ import {
 } from "../errors/diagnostics.ts";
 import { isRecord, jsonReplacer, type PlainObject } from "../values/values.ts";
 import { code, RpcError } from "../protocol/json_rpc.ts";
-import { normalizeId } from "../results/object_id.ts";
+import { normalizeId } from "../values/object_id.ts";
 import { dispatch, type Provider } from "../components/provider.ts";
 
 /**

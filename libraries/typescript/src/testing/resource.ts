@@ -5,7 +5,7 @@
  */
 
 import type { Diagnostic } from "../errors/diagnostics.ts";
-import { normalizeId } from "../results/object_id.ts";
+import { normalizeId } from "../values/object_id.ts";
 import { lifecycle } from "../components/provider.ts";
 import type { PlanType, ResourceProvider } from "../components/resource.ts";
 import { getChild, type PlainObject } from "../values/values.ts";

@@ -11,7 +11,7 @@ import {
   differsInPresence,
   getElementTraits,
   pairElements,
-} from "../values/equality.ts";
+} from "../schema/equality.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,

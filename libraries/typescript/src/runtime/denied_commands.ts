@@ -5,8 +5,8 @@
  * @module
  */
 
-import { getStackFrames } from "./frames.ts";
-import { importNodeModule } from "../runtime/node_module.ts";
+import { getStackFrames } from "../errors/frames.ts";
+import { importNodeModule } from "./node_module.ts";
 
 /** Receives Deno's error message, and the request that started the command. */
 type Reporter = (message: string, requestId?: string | number) => void;

@@ -5,9 +5,9 @@
  * @module
  */
 
-import { ElementIndex, type Traits } from "./element_index.ts";
-import type { SchemaCursor } from "../schema/schema_cursor.ts";
-import { parseTimestamp } from "./timestamp.ts";
+import { ElementIndex, type Traits } from "../values/element_index.ts";
+import type { SchemaCursor } from "./schema_cursor.ts";
+import { parseTimestamp } from "../values/timestamp.ts";
 import {
   getChild,
   isContainer,
@@ -15,7 +15,7 @@ import {
   isRecord,
   isSameJson,
   toCanonicalJson,
-} from "./values.ts";
+} from "../values/values.ts";
 
 /**
  * Converts the strings that an `x-equality` rule equates to one value. Returns

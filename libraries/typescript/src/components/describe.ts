@@ -4,8 +4,8 @@
  * @module
  */
 
-import { addKeywords, type Fixes } from "../components/fixes.ts";
-import { RpcError } from "./json_rpc.ts";
+import { addKeywords, type Fixes } from "./fixes.ts";
+import { RpcError } from "../protocol/json_rpc.ts";
 import {
   type DescribingSchema,
   type Direction,
@@ -21,12 +21,8 @@ import {
   getFlagWarnings,
   type Problem,
   splitProblems,
-} from "../components/known_options.ts";
-import type {
-  Method,
-  Methods,
-  ProviderOptions,
-} from "../components/provider.ts";
+} from "../errors/known_options.ts";
+import type { Method, Methods, ProviderOptions } from "./provider.ts";
 import { isSchema, type Schema } from "../schema/schema.ts";
 import {
   type FunctionCall,
@@ -44,7 +40,7 @@ import {
   type PlainObject,
   toRecord,
 } from "../values/values.ts";
-import { omitUndefined } from "./wire.ts";
+import { omitUndefined } from "../protocol/wire.ts";
 
 /** The name and documentation of a component. */
 export interface DescriptionOptions extends ProviderOptions {

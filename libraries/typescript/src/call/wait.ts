@@ -4,13 +4,16 @@
  * @module
  */
 
-import { type CallContext, interruption } from "../components/context.ts";
+import { type CallContext, interruption } from "../protocol/context.ts";
 import { describeDenial } from "../errors/denials.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
 import { InterruptedError } from "../protocol/json_rpc.ts";
 import type { Awaitable } from "../protocol/wire.ts";
-import { ConnectionCycleError, rejectUnknownNames } from "./mistakes.ts";
-import { getScope, runInScope, type WaitScope } from "./wait_scope.ts";
+import {
+  ConnectionCycleError,
+  rejectUnknownNames,
+} from "../errors/mistakes.ts";
+import { getScope, runInScope, type WaitScope } from "../runtime/wait_scope.ts";
 
 /** Returns a truthy value to end a wait. `signal` is aborted when it ends early. */
 export type Condition<T> = (

@@ -13,10 +13,10 @@ import {
   reportSecret,
   type RunOptions,
   watchCommand,
-} from "../components/context.ts";
-import { runCommand, runFakeCommand } from "./run.ts";
+} from "../protocol/context.ts";
+import { runCommand, runFakeCommand } from "../commands/run.ts";
 import { type Condition, waitFor, type WaitOptions } from "./wait.ts";
-import { getScope } from "./wait_scope.ts";
+import { getScope } from "../runtime/wait_scope.ts";
 
 /** The fields that every method receives. */
 export interface Call extends Omit<CallContext, "writeOnly"> {

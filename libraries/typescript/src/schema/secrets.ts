@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { SchemaCursor } from "../schema/schema_cursor.ts";
+import type { SchemaCursor } from "./schema_cursor.ts";
 import { isContainer } from "../values/values.ts";
 
 /** The text in place of a secret. */

@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { CommandHost } from "../components/context.ts";
+import type { CommandHost } from "../protocol/context.ts";
 
 /** The size at which the host truncates a line, in characters. */
 const MAX_LINE_LENGTH = 1024 * 1024;

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { CommandHost } from "../components/context.ts";
+import type { CommandHost } from "../protocol/context.ts";
 import { InterruptedError } from "../protocol/json_rpc.ts";
 
 /** The variable by which the host finds all processes of a command. */

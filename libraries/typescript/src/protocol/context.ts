@@ -6,7 +6,7 @@
 
 import type { ProviderConfig } from "../config.ts";
 import type { Diagnostic } from "../errors/diagnostics.ts";
-import { normalizeId, type ObjectId } from "../results/object_id.ts";
+import { normalizeId, type ObjectId } from "../values/object_id.ts";
 
 /** The key of the internal function that makes the host redact a value. */
 export const reportSecret: unique symbol = Symbol("reportSecret");

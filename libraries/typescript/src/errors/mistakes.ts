@@ -4,12 +4,8 @@
  * @module
  */
 
-import {
-  DiagnosticsError,
-  hasError,
-  isDiagnostics,
-} from "../errors/diagnostics.ts";
-import { findUnknownOptions } from "../components/known_options.ts";
+import { DiagnosticsError, hasError, isDiagnostics } from "./diagnostics.ts";
+import { findUnknownOptions } from "./known_options.ts";
 
 /** Throws if `object` has a field that is not in `validNames`. */
 export function rejectUnknownNames(

@@ -4,10 +4,10 @@
  * @module
  */
 
-import { connectToHost } from "./channel.ts";
+import { connectToHost } from "../protocol/channel.ts";
 import { closeConnections } from "../connection/connection.ts";
 import { enableLevelPrefixes } from "../runtime/console.ts";
-import type { Caller, CommandHost } from "../components/context.ts";
+import type { Caller, CommandHost } from "../protocol/context.ts";
 import { withCreateGrace } from "../runtime/create_grace.ts";
 import { noteUngrantedPrograms } from "../errors/denials.ts";
 import {
@@ -15,14 +15,14 @@ import {
   getUngrantedPrograms,
   observeDeniedCommands,
   reportDeniedCommands,
-} from "../errors/denied_commands.ts";
+} from "../runtime/denied_commands.ts";
 import {
   code,
   Connection,
   type Handler,
   type Incoming,
   RpcError,
-} from "./json_rpc.ts";
+} from "../protocol/json_rpc.ts";
 import {
   dispatch,
   lifecycle,
@@ -30,8 +30,11 @@ import {
   type ProviderOptions,
   REFUSES_LOSS,
   withWarnings,
-} from "../components/provider.ts";
-import { roundingErrors, roundingWarnings } from "./rounded_integers.ts";
+} from "./provider.ts";
+import {
+  roundingErrors,
+  roundingWarnings,
+} from "../protocol/rounded_integers.ts";
 import { observeFetch } from "../runtime/observed_fetch.ts";
 import {
   attributeRequests,

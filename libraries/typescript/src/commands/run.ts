@@ -10,12 +10,12 @@ import type {
   CommandHost,
   FakeRun,
   RunOptions,
-} from "../components/context.ts";
+} from "../protocol/context.ts";
 import { importNodeModule } from "../runtime/node_module.ts";
 import { BoundedOutput } from "./bounded_output.ts";
 import { CommandLog } from "./command_log.ts";
 import { CompleteOutput } from "./complete_output.ts";
-import { rejectUnknownNames } from "./mistakes.ts";
+import { rejectUnknownNames } from "../errors/mistakes.ts";
 import { MARKER_VARIABLE, stopOnAbort } from "./stop_command.ts";
 
 /** Collects the text of a stream. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { importNodeModule } from "../runtime/node_module.ts";
+import { importNodeModule } from "./node_module.ts";
 
 /** A running `waitFor`. */
 export interface WaitScope {

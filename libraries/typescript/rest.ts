@@ -31,19 +31,19 @@ export type {
   ConnectionAuth,
   OAuth2Auth,
   TokenAuth,
-} from "./src/rest/auth.ts";
+} from "./src/rest/client/auth.ts";
 export {
   type Api,
   defineApi,
   type Envelope,
   RestClient,
-} from "./src/rest/client.ts";
+} from "./src/rest/client/client.ts";
 export {
   RestDataSource,
   type RestDataSourceDefinition,
-} from "./src/rest/data_source.ts";
-export type * from "./src/rest/definition.ts";
-export { RestError } from "./src/rest/error.ts";
-export type * from "./src/rest/options.ts";
-export { RestResource } from "./src/rest/resource.ts";
-export { path } from "./src/rest/template.ts";
+} from "./src/rest/resource/data_source.ts";
+export type * from "./src/rest/resource/definition.ts";
+export { RestError } from "./src/rest/client/error.ts";
+export type * from "./src/rest/client/options.ts";
+export { RestResource } from "./src/rest/resource/resource.ts";
+export { path } from "./src/rest/resource/template.ts";

@@ -27,7 +27,7 @@ const ROWS: &[(&str, &str, &str)] = &[
     ("Pulumi message", "crates/pulumi/src/server.rs", "MAX_MESSAGE_BYTES"),
     ("Script schema", "crates/script-package/src/collect/process.rs", "MAX_SCHEMA_BYTES"),
     ("Subschemas", "crates/script-provider/src/package/schema/flatten.rs", "MAX_MERGES"),
-    ("Empty or repeated", "libraries/typescript/src/rest/paging.ts", "MAX_STALE_PAGES"),
+    ("Empty or repeated", "libraries/typescript/src/rest/client/paging.ts", "MAX_STALE_PAGES"),
     ("Registry version", "crates/registry/src/limits.rs", "MAX_DOCUMENT_BYTES"),
     ("Remote package", "crates/script-package/src/remote.rs", "max_bytes"),
     ("Source files", "crates/script-package/src/folder/discovery.rs", "MAX_FILES"),

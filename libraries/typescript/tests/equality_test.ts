@@ -1,6 +1,6 @@
 // Runs the equality vectors that the plugin must pass too.
 import { deepEqual } from "node:assert/strict";
-import { Comparison } from "../src/rest/comparison.ts";
+import { Comparison } from "../src/rest/resource/comparison.ts";
 import { SchemaCursor } from "../src/schema/schema_cursor.ts";
 import { SchemaFunctions } from "../src/schema/schema_functions.ts";
 import { Rules } from "../src/testing/rules.ts";

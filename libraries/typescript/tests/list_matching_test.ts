@@ -2,14 +2,14 @@
 import { deepEqual, equal } from "node:assert/strict";
 import type { Json } from "../rest.ts";
 import { getElementTraits, pairElements } from "../src/schema/equality.ts";
-import { Comparison } from "../src/rest/comparison.ts";
-import { findCounterparts } from "../src/rest/counterparts.ts";
+import { Comparison } from "../src/rest/resource/comparison.ts";
+import { findCounterparts } from "../src/rest/resource/counterparts.ts";
 import {
   isLeftToServer,
   isNoDrift,
   isUnsetOnBothSides,
-} from "../src/rest/drift.ts";
-import { findPartners } from "../src/rest/masks.ts";
+} from "../src/rest/resource/drift.ts";
+import { findPartners } from "../src/rest/resource/masks.ts";
 import { SchemaCursor } from "../src/schema/schema_cursor.ts";
 import { SchemaFunctions } from "../src/schema/schema_functions.ts";
 import { Rules } from "../src/testing/rules.ts";

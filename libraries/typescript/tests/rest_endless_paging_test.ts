@@ -1,8 +1,8 @@
 // A listing fails once its links or cursors stop leading to new pages.
 import { equal, match, ok } from "node:assert/strict";
-import { IncompleteListing } from "../src/rest/completeness.ts";
-import type { Paging, RestResponse } from "../src/rest/options.ts";
-import { iterateItems } from "../src/rest/paging.ts";
+import { IncompleteListing } from "../src/rest/client/completeness.ts";
+import type { Paging, RestResponse } from "../src/rest/client/options.ts";
+import { iterateItems } from "../src/rest/client/paging.ts";
 
 const LIMIT = 10_000;
 const LINKS: Paging = { style: "link", items: "items" };

@@ -4,8 +4,8 @@ import { Buffer } from "node:buffer";
 import { Readable } from "node:stream";
 import { z } from "@zod/zod";
 import { defineApi, type Json, RestClient, RestResource } from "../rest.ts";
-import { findNextLink } from "../src/rest/links.ts";
-import { parseRetryAfter } from "../src/rest/rate_limit.ts";
+import { findNextLink } from "../src/rest/client/links.ts";
+import { parseRetryAfter } from "../src/rest/client/rate_limit.ts";
 import { type FakeApi, fakeApi } from "./fake_api.ts";
 import { thing } from "./rest_support.ts";
 

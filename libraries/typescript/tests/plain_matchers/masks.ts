@@ -1,5 +1,5 @@
 // The reference for the indexed matcher: it compares every pair of elements.
-import { mayHaveMask } from "../../src/rest/masks.ts";
+import { mayHaveMask } from "../../src/rest/resource/masks.ts";
 import {
   collectKeys,
   getChild,

@@ -1,0 +1,167 @@
+/**
+ * Completes the schema of a REST resource with what its definition implies.
+ *
+ * @module
+ */
+
+import { splitProblems } from "../../errors/known_options.ts";
+import { addFacts } from "../../components/describe.ts";
+import {
+  ensureArray,
+  getAtPath,
+  isRecord,
+  type PlainObject,
+  toRecord,
+} from "../../values/values.ts";
+import {
+  type Api,
+  tryGetDefaultOptions,
+  tryGetSampleOptions,
+} from "../client/client.ts";
+import { findMissingFacts } from "./facts.ts";
+import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
+import type { RestOptions } from "../client/options.ts";
+import { getDefinitionWarnings, validateDefinition } from "./validation.ts";
+import { getApiWarnings } from "../client/api_warnings.ts";
+import { getVerifyCandidates } from "./verification.ts";
+
+/**
+ * Validates the definition, and completes the response to `schema` in place.
+ * Adds the keywords that the definition implies, and metadata
+ * such as warnings and the import ID format.
+ */
+export function describeResource(
+  api: Api,
+  layout: Layout,
+  response: PlainObject,
+): PlainObject {
+  const { definition, id } = layout;
+  validateDefinition(layout);
+
+  addImpliedKeywords(layout, response);
+
+  const options = tryGetDefaultOptions(api);
+  const warnings = getDefinitionWarnings(layout);
+  warnings.push(...layout.functions.getDefaultWarnings());
+  if (options) warnings.push(...getApiWarnings(options));
+
+  addFacts(response, {
+    ...splitProblems(warnings),
+    importId: id.template,
+    sharesReads: definition.read === "collection",
+    needsOrigin: layout.canRead,
+    rest: getRestFacts(layout, tryGetSampleOptions(api)),
+  });
+  return response;
+}
+
+/** Marks the props and outputs that the definition restricts. */
+function addImpliedKeywords(layout: Layout, response: PlainObject): void {
+  const { props, state, sensitiveState } = response;
+  const { id } = layout;
+  const createOnly = getCreateOnlyProps(layout);
+
+  markProperties(
+    props,
+    "x-replaces",
+    (name) => layout.requiresReplacement(name),
+  );
+  markProperties(props, "x-create-only", (name) => createOnly.includes(name));
+  markProperties(state, "x-stable", (name) => id.names.includes(name));
+
+  // `plannedState` cannot keep a secret known in the plan of an update.
+  markProperties(sensitiveState, "x-stable", () => layout.replacesOnChange);
+
+  // A reset would be an edit, which replaces such an object.
+  if (layout.replacesOnChange) visitSchemas(props, disableReset);
+
+  // An unknown value in the plan of an update would replace its users.
+  for (const name of layout.replaceOnChangeProps) {
+    visitSchemas(getAtPath(props, ["properties", name]), (schema) => {
+      disableReset(schema);
+      if (schema["x-computed"] === true) schema["x-stable"] = true;
+    });
+  }
+
+  layout.markUnreadableProps(props);
+  layout.markUnreadableOutputs(state);
+  layout.markUnreadableOutputs(sensitiveState);
+}
+
+/** Returns the props that no update changes, although they lack `x-replaces`. */
+function getCreateOnlyProps(layout: Layout): string[] {
+  return layout.propNames.filter((name) =>
+    layout.isFixedAtCreation(name) && !layout.requiresReplacement(name)
+  );
+}
+
+/** Replaces `x-reset` with `x-computed`. */
+function disableReset(schema: PlainObject): void {
+  if (!("x-reset" in schema)) return;
+
+  delete schema["x-reset"];
+  schema["x-computed"] = true;
+}
+
+/** Calls `visit` for a JSON Schema and for each schema inside it. */
+function visitSchemas(
+  schema: unknown,
+  visit: (schema: PlainObject) => void,
+): void {
+  if (!isRecord(schema)) return;
+
+  visit(schema);
+
+  const { items, prefixItems, additionalProperties, allOf, anyOf, oneOf } =
+    schema;
+  const unnamed = [
+    items,
+    prefixItems,
+    additionalProperties,
+    allOf,
+    anyOf,
+    oneOf,
+  ];
+  const named = [schema.properties, schema.$defs].map(toRecord);
+
+  const children = [
+    ...unnamed.flatMap(ensureArray),
+    ...named.flatMap(Object.values),
+  ];
+  for (const child of children) visitSchemas(child, visit);
+}
+
+/** Returns the metadata that `denobridge check` needs about a REST resource. */
+function getRestFacts(
+  layout: Layout,
+  options: RestOptions | undefined,
+): PlainObject {
+  const { definition } = layout;
+  const update = hasUpdateRequest(definition)
+    ? layout.getStep("update")
+    : undefined;
+  const updateMethod = update?.method;
+
+  // A PUT replaces the whole object, unless it first merges with a read.
+  const updateDropsFields = update && layout.sendsWholeObject("update") &&
+    !update.merge;
+  const missingFacts = findMissingFacts(layout, options).map((fact) =>
+    `${fact.summary}. ${fact.detail.replace("\n\n", "\n")}`
+  );
+
+  return {
+    idParts: layout.id.names,
+    parents: layout.parents,
+    isSingleton: layout.isSingleton,
+    overwrites: definition.overwrite === true,
+    createOnly: getCreateOnlyProps(layout),
+    updateMethod,
+    updateDropsFields: updateDropsFields ?? false,
+    omitsUnchanged: definition.omitUnchanged ? layout.isPartial : undefined,
+    deleteResets: definition.deleteResets,
+    replacesOnChange: layout.replacesOnChange,
+    readsStatusOnly: definition.read === "exists",
+    verifyCandidates: getVerifyCandidates(layout),
+    missingFacts,
+  };
+}

@@ -1,0 +1,95 @@
+/**
+ * Builds the body of an update that sends the server's whole object back.
+ *
+ * @module
+ */
+
+import {
+  getChild,
+  isContainer,
+  isRecord,
+  type PlainObject,
+  toRecord,
+} from "../../values/values.ts";
+import { createRequestBody } from "./conversion.ts";
+import type { Remote } from "./remote.ts";
+
+/** Applies `changes` to the API's object, to send it back as a whole. */
+export function createMergedBody(
+  remote: Remote,
+  object: PlainObject,
+  changes: PlainObject,
+): unknown {
+  const step = remote.layout.getStep("update");
+  const removals = createRemovalPatch(remote);
+  const readableFields = applyMergePatch(object, removals);
+  const merged = applyMergePatch(readableFields, changes);
+
+  // Merging has dropped the null fields, which a merge patch needs at any depth.
+  if (step.mergePatch) return restoreNulls(merged, changes);
+
+  // Without stored props to clear, a body has only the configured nulls.
+  const configured = createRequestBody(remote, "update");
+  const body = restoreNulls(merged, configured);
+  if (step.method !== "PATCH") return body;
+
+  // A PATCH would keep a top-level field that it omits.
+  const nullEntries = Object.entries(changes).filter(([, value]) =>
+    value === null
+  );
+  const clearedFields = Object.fromEntries(nullEntries);
+  return { ...body as PlainObject, ...clearedFields };
+}
+
+/**
+ * Returns a merge patch that removes the write-only and unreadable props. The
+ * API may return a mask or a hash for them, which must not be written back.
+ */
+function createRemovalPatch({ layout, fields }: Remote): PlainObject {
+  const removals: PlainObject = {};
+
+  const writeOnlySchema = layout.props.child("writeOnly");
+  for (const name of writeOnlySchema.fields) {
+    fields.write(removals, name, writeOnlySchema.child(name), { value: null });
+  }
+
+  for (const name of layout.propNames) {
+    const schema = layout.props.child(name);
+    if (schema.is("x-unreadable")) {
+      fields.write(removals, name, schema, { value: null });
+    }
+  }
+
+  return removals;
+}
+
+/** Applies a JSON Merge Patch (RFC 7396), without modifying `target`. */
+function applyMergePatch(target: unknown, patch: unknown): unknown {
+  const isPlainObject = isRecord(patch) && isContainer(patch);
+  if (!isPlainObject) return patch;
+
+  const fields = new Map(Object.entries(toRecord(target)));
+  for (const [key, value] of Object.entries(patch)) {
+    if (value === null) {
+      fields.delete(key);
+    } else if (value !== undefined) {
+      fields.set(key, applyMergePatch(fields.get(key), value));
+    }
+  }
+
+  return Object.fromEntries(fields);
+}
+
+/** Returns `merged` with the null fields of `source`, at any depth. */
+function restoreNulls(merged: unknown, source: unknown): unknown {
+  if (source === null) return null;
+  if (!isRecord(merged) || !isContainer(source)) return merged;
+
+  const fields = new Map(Object.entries(merged));
+  for (const [key, value] of Object.entries(source)) {
+    const restored = restoreNulls(getChild(merged, key), value);
+    if (restored !== undefined) fields.set(key, restored);
+  }
+
+  return Object.fromEntries(fields);
+}

@@ -28,6 +28,17 @@ export type AnyKeyedDefinition = KeyedResourceDefinition<Key, unknown, unknown>;
 /** The argument of a method for one object. */
 type Target = Call & KeyedCall<Key> & { id: string; props: unknown };
 
+/** The methods of a plain resource. */
+type Methods = Required<AnyDefinition>;
+
+/** The argument of a plain resource's method. */
+type CallOf<Name extends keyof Methods> = Parameters<Methods[Name]>[0];
+
+/** The result of a plain resource's method. */
+type ResultOf<Name extends keyof Methods> = Promise<
+  Awaited<ReturnType<Methods[Name]>>
+>;
+
 /** How long a call waits for its lock before it reports that. */
 const LOCK_NOTICE_MS = 500;
 
@@ -44,12 +55,21 @@ export function toPlainDefinition(
     throw new TypeError("The option `id` replaces `find`; remove that method");
   }
 
-  const own = definition as Required<AnyKeyedDefinition>;
-  const methods = guardAll(
-    own,
+  const guarded = new GuardedMethods(
+    definition as Required<AnyKeyedDefinition>,
     template,
     lock ? [lock] : getDefaultLocks(template),
   );
+  const methods: AnyDefinition = {
+    find: (call) => guarded.find(call),
+    create: (call) => guarded.create(call),
+    read: (call) => guarded.read(call),
+    update: (call) => guarded.update(call),
+    delete: (call) => guarded.delete(call),
+    modifyPlan: (call) => guarded.modifyPlan(call),
+    list: (call) => guarded.list(call),
+    migrateState: (call) => definition.migrateState!(call),
+  };
 
   for (const name of ["update", "delete", "list", "migrateState"] as const) {
     if (!definition[name]) delete methods[name];
@@ -69,44 +89,197 @@ function getDefaultLocks({ names }: KeyTemplate): string[] {
   return parts.length === 2 ? [...locks, parts[1]] : locks;
 }
 
-/** Returns the guarded methods for a definition that has every method. */
-function guardAll(
-  own: Required<AnyKeyedDefinition>,
-  template: KeyTemplate,
-  locks: string[],
-): AnyDefinition {
+/** Calls the methods of a script, with the safeguards around each. */
+class GuardedMethods {
+  readonly #own: Required<AnyKeyedDefinition>;
+  readonly #template: KeyTemplate;
+  /** The templates of the names that a write locks. */
+  readonly #locks: string[];
   /** The objects that this process has created, which `read` may not show yet. */
-  const createdIds = new Set<string>();
+  readonly #createdIds = new Set<string>();
+
+  constructor(
+    own: Required<AnyKeyedDefinition>,
+    template: KeyTemplate,
+    locks: string[],
+  ) {
+    this.#own = own;
+    this.#template = template;
+    this.#locks = locks;
+  }
+
+  async find(call: CallOf<"find">): ResultOf<"find"> {
+    const target = this.#toNewTarget(call);
+
+    try {
+      const isFound = await this.#exists(target, call.props);
+      const fields = { key: target.key, keyFormat: this.#template.description };
+      const found = { id: target.id, [KEY_PROPS]: fields };
+      return isFound && found;
+    } catch (error) {
+      // In a plan, the parent may not exist yet. The create reads again.
+      call.warn(
+        "An existing object may be adopted",
+        `"read" failed for "${target.id}", so the apply may still find and adopt it: ${error}`,
+      );
+    }
+  }
+
+  async create(call: CallOf<"create">): ResultOf<"create"> {
+    const target = this.#toNewTarget(call);
+    rejectEmptyId(target.id, this.#template);
+    rejectChangedKey(getChild(call[rawRequest], "props"), target.key);
+
+    await acquire(call, target, this.#locks);
+    await this.#rejectExisting(call, target);
+    await call[reportWrite]?.();
+
+    const reportId = (id?: ObjectId): Promise<void> => {
+      this.#checkId(id, target);
+      this.#createdIds.add(target.id);
+      return call.reportId(target.id);
+    };
+    const result = await this.#own.create({ ...target, reportId });
+    throwReturnedErrors(result);
+
+    await reportId();
+    return this.#withoutId(result, target);
+  }
+
+  async read(call: CallOf<"read">): ResultOf<"read"> {
+    const target = this.#toTarget(call);
+    const result = this.#withoutId(await this.#own.read(target), target);
+    rejectInvalidResult("read", result);
+
+    // The server's spelling of the key must not plan a replacement.
+    const keepsProps = result.props == null && call.props !== null;
+    if (keepsProps || result.exists === false) return result;
+    return { ...result, props: { ...toRecord(result.props), ...target.key } };
+  }
+
+  async update(call: CallOf<"update">): ResultOf<"update"> {
+    const target = this.#toTarget(call);
+    this.#rejectRename(target);
+
+    await acquire(call, target, this.#locks);
+    await ensureStillExists(
+      call,
+      target.id,
+      () => this.#exists(target, call.previousProps, call.state),
+    );
+
+    const writeOnlyChanged = Boolean(call.writeOnlyChanged);
+    const result = await this.#own.update({ ...target, writeOnlyChanged });
+    return this.#withoutId(result, target);
+  }
+
+  async delete(call: CallOf<"delete">): ResultOf<"delete"> {
+    const target = this.#toTarget(call);
+    await acquire(call, target, this.#locks);
+
+    this.#createdIds.delete(target.id);
+    return await this.#own.delete(target);
+  }
+
+  async modifyPlan(call: CallOf<"modifyPlan">): ResultOf<"modifyPlan"> {
+    const template = this.#template;
+    const stored = call.id === null
+      ? null
+      : getStoredKey(call, call.id, template);
+    const key = getPlannedKey(call, stored, template);
+    const isRenamed = call.planType === "update" && !isSameJson(key, stored);
+
+    if (key && (isRenamed || call.planType === "create")) {
+      rejectEmptyId(template.format(key), template);
+
+      const configured = getChild(call[rawRequest], "nextProps");
+      rejectChangedKey(configured, template.getKey(call.props));
+    }
+
+    const result = await this.#own.modifyPlan?.({
+      ...call,
+      key,
+      lock: rejectLock,
+    });
+    if (!isRenamed) return result;
+
+    rejectInvalidResult("modifyPlan", result ?? {});
+    return { ...result, requiresReplacement: true };
+  }
+
+  async list(call: CallOf<"list">): ResultOf<"list"> {
+    const page = await this.#own.list(call);
+    if (!Array.isArray(page?.objects)) return page as never;
+
+    const template = this.#template;
+    const objects = page.objects.map((item) => {
+      if (!isRecord(item) || !("key" in item)) return item;
+
+      const { key, ...fields } = item;
+      const props = (fields.props || fields.state) &&
+        { ...fields.props, ...toRecord(key) };
+      return { ...fields, id: template.format(template.getKey(key)), props };
+    });
+    return { ...page, objects } as never;
+  }
 
   /** Adds the key and the ID of the object that a create would make. */
-  function toNewTarget<T extends PropsCall<unknown>>(call: T) {
-    const key = template.getKey(call.props);
-    return { ...call, key, id: template.format(key), lock: rejectLock };
+  #toNewTarget<T extends PropsCall<unknown>>(call: T) {
+    const key = this.#template.getKey(call.props);
+    return { ...call, key, id: this.#template.format(key), lock: rejectLock };
   }
 
   /** Adds the key of an existing object. */
-  function toTarget<T extends PropsCall<unknown> & { id: string }>(call: T) {
-    const key = getStoredKey(call, call.id, template);
+  #toTarget<T extends PropsCall<unknown> & { id: string }>(call: T) {
+    const key = getStoredKey(call, call.id, this.#template);
     return { ...call, key, lock: rejectLock };
   }
 
   /** Whether `read` finds the object. */
-  async function exists(
+  async #exists(
     target: Target,
     props: unknown,
     state: unknown = null,
   ): Promise<boolean> {
     const { writeOnly: _, ...storedProps } = toRecord(props);
-    const result = await own.read({ ...target, props: storedProps, state });
+    const result = await this.#own.read({
+      ...target,
+      props: storedProps,
+      state,
+    });
 
     rejectInvalidResult("read", result);
     return result.exists !== false;
   }
 
+  /** Throws if the object that a create would make exists. */
+  async #rejectExisting(call: Call, target: Target): Promise<void> {
+    let isTaken = false;
+
+    // A read lags if it contradicts what this process has last done.
+    await persistsUnlocked(call, async () => {
+      isTaken = await this.#exists(target, target.props);
+      return isTaken !== this.#createdIds.has(target.id);
+    });
+    if (isTaken) throw createExistsError(target.id);
+  }
+
+  /** Throws if an update would change the object's key. */
+  #rejectRename(target: Target): void {
+    const nextKey = getNextKey(target, target.key, this.#template);
+    if (isSameJson(nextKey, target.key)) return;
+
+    throw createError(
+      "The object's key has changed",
+      `An update cannot rename the object "${target.id}".`,
+      "plan again to replace the object",
+    );
+  }
+
   /** Warns unless `returned` is unset, or one of the object's own IDs. */
-  function checkId(returned: unknown, target: Target): void {
+  #checkId(returned: unknown, target: Target): void {
     const id = normalizeId(returned) ?? target.id;
-    if (id === target.id || id === template.format(target.key)) return;
+    if (id === target.id || id === this.#template.format(target.key)) return;
 
     const problem = `The object has the ID "${target.id}", not "${id}".`;
     const hint = "hint: return no `id`, because the option `id` sets it";
@@ -114,139 +287,13 @@ function guardAll(
   }
 
   /** Removes the `id` from a method's result. */
-  function withoutId<T>(result: T, target: Target): T {
+  #withoutId<T>(result: T, target: Target): T {
     if (!isRecord(result) || !Object.hasOwn(result, "id")) return result;
 
     const { id, ...rest } = result;
-    checkId(id, target);
+    this.#checkId(id, target);
     return rest as T;
   }
-
-  return {
-    async find(call) {
-      const target = toNewTarget(call);
-
-      try {
-        const isFound = await exists(target, call.props);
-        const fields = { key: target.key, keyFormat: template.description };
-        return isFound && { id: target.id, [KEY_PROPS]: fields };
-      } catch (error) {
-        // In a plan, the parent may not exist yet. The create reads again.
-        call.warn(
-          "An existing object may be adopted",
-          `"read" failed for "${target.id}", so the apply may still find and adopt it: ${error}`,
-        );
-      }
-    },
-
-    async create(call) {
-      const target = toNewTarget(call);
-      rejectEmptyId(target.id, template);
-      rejectChangedKey(getChild(call[rawRequest], "props"), target.key);
-      await acquire(call, target, locks);
-
-      // A read lags if it contradicts what this process has last done.
-      let isTaken = false;
-      await persistsUnlocked(call, async () => {
-        isTaken = await exists(target, call.props);
-        return isTaken !== createdIds.has(target.id);
-      });
-      if (isTaken) throw createExistsError(target.id);
-      await call[reportWrite]?.();
-
-      const reportId = (id?: ObjectId): Promise<void> => {
-        checkId(id, target);
-        createdIds.add(target.id);
-        return call.reportId(target.id);
-      };
-      const result = await own.create({ ...target, reportId });
-      throwReturnedErrors(result);
-
-      await reportId();
-      return withoutId(result, target);
-    },
-
-    async read(call) {
-      const target = toTarget(call);
-      const result = withoutId(await own.read(target), target);
-      rejectInvalidResult("read", result);
-
-      // The server's spelling of the key must not plan a replacement.
-      const keepsProps = result.props == null && call.props !== null;
-      if (keepsProps || result.exists === false) return result;
-      return { ...result, props: { ...toRecord(result.props), ...target.key } };
-    },
-
-    async update(call) {
-      const target = toTarget(call);
-      if (!isSameJson(getNextKey(call, target.key, template), target.key)) {
-        throw createError(
-          "The object's key has changed",
-          `An update cannot rename the object "${target.id}".`,
-          "plan again to replace the object",
-        );
-      }
-      await acquire(call, target, locks);
-
-      await ensureStillExists(
-        call,
-        target.id,
-        () => exists(target, call.previousProps, call.state),
-      );
-
-      const writeOnlyChanged = Boolean(call.writeOnlyChanged);
-      return withoutId(
-        await own.update({ ...target, writeOnlyChanged }),
-        target,
-      );
-    },
-
-    async delete(call) {
-      const target = toTarget(call);
-      await acquire(call, target, locks);
-
-      createdIds.delete(target.id);
-      return await own.delete(target);
-    },
-
-    async modifyPlan(call) {
-      const stored = call.id === null
-        ? null
-        : getStoredKey(call, call.id, template);
-      const key = getPlannedKey(call, stored, template);
-      const isRenamed = call.planType === "update" && !isSameJson(key, stored);
-
-      if (key && (isRenamed || call.planType === "create")) {
-        rejectEmptyId(template.format(key), template);
-
-        const configured = getChild(call[rawRequest], "nextProps");
-        rejectChangedKey(configured, template.getKey(call.props));
-      }
-
-      const result = await own.modifyPlan?.({ ...call, key, lock: rejectLock });
-      if (!isRenamed) return result;
-
-      rejectInvalidResult("modifyPlan", result ?? {});
-      return { ...result, requiresReplacement: true };
-    },
-
-    async list(call) {
-      const page = await own.list(call);
-      if (!Array.isArray(page?.objects)) return page as never;
-
-      const objects = page.objects.map((item) => {
-        if (!isRecord(item) || !("key" in item)) return item;
-
-        const { key, ...fields } = item;
-        const props = (fields.props || fields.state) &&
-          { ...fields.props, ...toRecord(key) };
-        return { ...fields, id: template.format(template.getKey(key)), props };
-      });
-      return { ...page, objects } as never;
-    },
-
-    migrateState: (call) => own.migrateState(call),
-  };
 }
 
 /** Returns the key of the existing object that a call concerns. */

@@ -54,7 +54,6 @@ Deno.test("`trim: false` warns about changed text", async () => {
   const cases = [
     [String.raw`printf 'Zo\353\n'`, "Zo\uFFFD\n", /not valid UTF-8/],
     [String.raw`printf 'Zo\303'`, "Zo\uFFFD", /not valid UTF-8/],
-    [String.raw`printf '\357\273\277Zo'`, "Zo", /byte order mark/],
   ] as const;
 
   for (const [script, expected, warning] of cases) {
@@ -65,9 +64,15 @@ Deno.test("`trim: false` warns about changed text", async () => {
   }
 });
 
+Deno.test("only `trim: false` keeps a byte order mark", async () => {
+  const script = String.raw`printf '\357\273\277Zo'`;
+  deepEqual(await print(script), ["\uFEFFZo", []]);
+  deepEqual(await print(script, true), ["Zo", []]);
+});
+
 Deno.test("unchanged text and logs are quiet", async () => {
   const scripts = [
-    String.raw`printf 'a\357\277\275\357\273\277'`,
+    String.raw`printf 'a\357\273\277'`,
     String.raw`printf '\353' >&2`,
     "yes 名前 | head -n 100000",
   ];

@@ -8,15 +8,11 @@
 export class CompleteOutput {
   readonly #program: string;
   readonly #overflow = new AbortController();
-  readonly #exactDecoder = new TextDecoder("utf-8", {
-    fatal: true,
-    ignoreBOM: true,
-  });
 
   /** The stored text. */
   text = "";
-  /** The first difference between the text and the printed bytes. */
-  change: string | undefined;
+  /** Whether the text has U+FFFD, which stands for invalid UTF-8. */
+  hasReplacement = false;
 
   constructor(program: string) {
     this.#program = program;
@@ -27,10 +23,10 @@ export class CompleteOutput {
     return this.#overflow.signal;
   }
 
-  /** Adds the `part` that `bytes` decode to. The last call has no bytes. */
-  append(part: string, bytes?: Uint8Array): void {
+  /** Adds the next part of the stream. */
+  append(part: string): void {
     if (this.overflow.aborted) return;
-    this.change ??= this.#findChange(part, bytes);
+    this.hasReplacement ||= part.includes("\uFFFD");
 
     try {
       this.text += part;
@@ -42,17 +38,6 @@ export class CompleteOutput {
       );
       this.text = "";
       this.#overflow.abort(error);
-    }
-  }
-
-  #findChange(part: string, bytes?: Uint8Array): string | undefined {
-    try {
-      const stream = bytes !== undefined;
-      if (this.#exactDecoder.decode(bytes, { stream }) === part) return;
-
-      return "starts with a byte order mark, which `run` removed";
-    } catch {
-      return "is not valid UTF-8, so `run` replaced bytes with U+FFFD";
     }
   }
 }

@@ -21,7 +21,7 @@ import { MARKER_VARIABLE, stopOnAbort } from "./stop_command.ts";
 /** Collects the text of a stream. */
 interface Output {
   readonly text: string;
-  append(part: string, bytes?: Uint8Array): void;
+  append(part: string): void;
 }
 
 const OPTION_NAMES = [
@@ -80,11 +80,12 @@ export async function runCommand(
   const { overflow } = output;
   const signal = AbortSignal.any([options.signal ?? callSignal, overflow]);
 
+  const isExact = options.trim === false;
   const result = Promise.all([
     child.status,
     // A signal that is aborted after the exit has not stopped the command.
     child.status.then(() => options.signal?.aborted ?? false),
-    readOutput(child.stdout, child.status, output, stdoutLog),
+    readOutput(child.stdout, child.status, output, stdoutLog, isExact),
     readOutput(child.stderr, child.status, new BoundedOutput(), createLog()),
   ]);
   const [status, wasStopped, stdout, stderr] = await stopOnAbort(
@@ -97,10 +98,10 @@ export async function runCommand(
   // Many programs exit with 0 after a clean shutdown, without having finished.
   if (status.success && !wasStopped) {
     // Other stdout is often a log that the script ignores.
-    if (options.trim === false && output.change) {
+    if (isExact && output.hasReplacement) {
       warn(
         "Command output was changed",
-        `The stdout of \`${program}\` ${output.change}.\n\n${EXACT_BYTES_HINT}`,
+        `The stdout of \`${program}\` contains U+FFFD, which \`run\` puts in place of bytes that are not valid UTF-8.\n\n${EXACT_BYTES_HINT}`,
       );
     }
     return trimOutput(stdout, options);
@@ -231,9 +232,11 @@ async function readOutput(
   exit: Promise<unknown>,
   output: Output,
   log: CommandLog | undefined,
+  keepsByteOrderMark = false,
 ): Promise<string> {
   const reader = stream.getReader();
-  const text = readText(reader, output, log);
+  const decoder = new TextDecoder("utf-8", { ignoreBOM: keepsByteOrderMark });
+  const text = readText(reader, decoder, output, log);
   await exit;
 
   // One long timer could expire unread while another call blocks the process.
@@ -245,18 +248,17 @@ async function readOutput(
   return await text.finally(() => clearInterval(timer));
 }
 
-/** Decodes the rest of a stream as UTF-8. */
+/** Decodes the rest of a stream. */
 async function readText(
   reader: ReadableStreamDefaultReader<Uint8Array>,
+  decoder: TextDecoder,
   output: Output,
   log: CommandLog | undefined,
 ): Promise<string> {
-  const decoder = new TextDecoder();
-
   while (true) {
     const { done, value } = await reader.read();
     const part = decoder.decode(value, { stream: !done });
-    output.append(part, value);
+    output.append(part);
     log?.write(part);
 
     if (done) {

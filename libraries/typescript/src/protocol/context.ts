@@ -63,8 +63,8 @@ export interface RunOptions {
    */
   stream?: boolean;
   /**
-   * Set to `false` to keep the final line break, as for a file's text. `run`
-   * then warns if it replaces invalid UTF-8 or removes a byte order mark.
+   * Set to `false` to keep the final line break and a byte order mark, as for
+   * a file's text. `run` then warns about U+FFFD, which replaces invalid UTF-8.
    */
   trim?: boolean;
   /**

@@ -9,11 +9,13 @@ import { describeDenial } from "../errors/denials.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
 import { InterruptedError } from "../protocol/json_rpc.ts";
 import type { Awaitable } from "../protocol/wire.ts";
+import { rejectUnknownNames } from "../errors/known_options.ts";
 import {
   ConnectionCycleError,
-  rejectUnknownNames,
-} from "../errors/mistakes.ts";
-import { getScope, runInScope, type WaitScope } from "../runtime/wait_scope.ts";
+  getScope,
+  runInScope,
+  type WaitScope,
+} from "../runtime/wait_scope.ts";
 
 /** Returns a truthy value to end a wait. `signal` is aborted when it ends early. */
 export type Condition<T> = (

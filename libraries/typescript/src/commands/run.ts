@@ -15,7 +15,7 @@ import { importNodeModule } from "../runtime/node_module.ts";
 import { BoundedOutput } from "./bounded_output.ts";
 import { CommandLog } from "./command_log.ts";
 import { CompleteOutput } from "./complete_output.ts";
-import { rejectUnknownNames } from "../errors/mistakes.ts";
+import { rejectUnknownNames } from "../errors/known_options.ts";
 import { MARKER_VARIABLE, stopOnAbort } from "./stop_command.ts";
 
 /** Collects the text of a stream. */

@@ -13,11 +13,8 @@ import {
 import { logForErrors } from "../runtime/console.ts";
 import type { CallContext } from "../protocol/context.ts";
 import type { Call } from "../call/call.ts";
-import {
-  ConnectionCycleError,
-  rejectUnknownNames,
-} from "../errors/mistakes.ts";
-import { getScope } from "../runtime/wait_scope.ts";
+import { rejectUnknownNames } from "../errors/known_options.ts";
+import { ConnectionCycleError, getScope } from "../runtime/wait_scope.ts";
 import { getScriptFrames } from "../errors/frames.ts";
 import { unlessAborted } from "../runtime/waiting.ts";
 import { getStrayException } from "../runtime/uncaught.ts";

@@ -13,7 +13,7 @@ import {
   rejectNonSchemas,
 } from "./builder.ts";
 import { createCall, type PropsCall } from "../call/call.ts";
-import { throwReturnedErrors } from "../errors/mistakes.ts";
+import { throwReturnedErrors } from "../errors/diagnostics.ts";
 
 /** The method of an action. */
 export interface ActionDefinition<TProps> {

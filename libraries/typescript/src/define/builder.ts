@@ -5,10 +5,12 @@
  */
 
 import type { DescriptionOptions } from "../components/describe.ts";
-import { COMPONENT_OPTIONS } from "../errors/known_options.ts";
+import {
+  COMPONENT_OPTIONS,
+  rejectUnknownNames,
+} from "../errors/known_options.ts";
 import type { Provider } from "../components/provider.ts";
 import { type Infer, type InferInput, isSchema } from "../schema/schema.ts";
-import { rejectUnknownNames } from "../errors/mistakes.ts";
 
 /** The options of every kind of component. */
 export interface ComponentOptions extends DescriptionOptions {

@@ -20,7 +20,7 @@ import {
   type Returned,
 } from "./builder.ts";
 import { type Call, createCall, type PropsCall } from "../call/call.ts";
-import { throwReturnedErrors } from "../errors/mistakes.ts";
+import { throwReturnedErrors } from "../errors/diagnostics.ts";
 
 const NAMES: ComponentNames = { methods: ["open", "renew", "close"] };
 

@@ -6,7 +6,10 @@
 
 import { callLock, rawRequest, reportWrite } from "../protocol/context.ts";
 import { KEY_PROPS } from "../components/describe.ts";
-import { DiagnosticsError } from "../errors/diagnostics.ts";
+import {
+  DiagnosticsError,
+  throwReturnedErrors,
+} from "../errors/diagnostics.ts";
 import { normalizeId, type ObjectId } from "../values/object_id.ts";
 import { rejectInvalidResult, warnOnce } from "../results/results.ts";
 import { getChild, isRecord, isSameJson, toRecord } from "../values/values.ts";
@@ -18,7 +21,6 @@ import {
 } from "./guards.ts";
 import { fill, type Key, type KeyTemplate } from "./key_template.ts";
 import type { KeyedCall, KeyedResourceDefinition } from "./keyed_types.ts";
-import { throwReturnedErrors } from "../errors/mistakes.ts";
 import type { AnyDefinition } from "./resource_methods.ts";
 import type { PlanCall } from "./resource_types.ts";
 

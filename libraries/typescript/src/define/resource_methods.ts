@@ -15,7 +15,7 @@ import { checkResult, rejectInvalidResult } from "../results/results.ts";
 import { reportIdOnError } from "../results/storable.ts";
 import { toRecord } from "../values/values.ts";
 import { createCall } from "../call/call.ts";
-import { throwReturnedErrors } from "../errors/mistakes.ts";
+import { throwReturnedErrors } from "../errors/diagnostics.ts";
 import type { ResourceDefinition } from "./resource_types.ts";
 
 /** The methods of a resource, after the builder has checked their types. */

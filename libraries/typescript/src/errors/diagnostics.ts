@@ -85,6 +85,13 @@ export function hasError(diagnostics: readonly Diagnostic[]): boolean {
   return diagnostics.some(({ severity }) => severity === "error");
 }
 
+/** Fails a method that returns errors, as a class may, instead of throwing. */
+export function throwReturnedErrors(result: unknown): void {
+  if (isDiagnostics(result) && hasError(result.diagnostics)) {
+    throw new DiagnosticsError(result.diagnostics);
+  }
+}
+
 /**
  * Whether a response has diagnostics. A `diagnostics` field of another shape,
  * such as an array of strings, is treated as data.

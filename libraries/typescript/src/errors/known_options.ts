@@ -47,6 +47,20 @@ export function findUnknownOptions(
   }));
 }
 
+/** Throws if `object` has a field that is not in `validNames`. */
+export function rejectUnknownNames(
+  noun: "method" | "option",
+  object: object,
+  validNames: readonly string[],
+): void {
+  const name = findUnknownOptions(object, validNames)[0]?.path;
+  if (name === undefined) return;
+
+  throw new TypeError(
+    `Unknown ${noun} \`${name}\`. The ${noun}s are: ${validNames.join(", ")}`,
+  );
+}
+
 /**
  * Whether two names differ by at most one letter, or by two swapped ones.
  * Ignores case and separators.

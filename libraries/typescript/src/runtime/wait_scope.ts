@@ -24,6 +24,9 @@ interface ScopeStorage {
   getStore(): WaitScope | undefined;
 }
 
+/** The error of an `open` that needs its own connection. */
+export class ConnectionCycleError extends Error {}
+
 let storage: ScopeStorage | undefined;
 
 /** Calls `condition` inside of `scope`. */

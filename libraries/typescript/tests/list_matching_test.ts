@@ -1,7 +1,7 @@
-// The indexed matchers of list elements choose the same pairs as the plain ones.
-import { deepEqual, equal } from "node:assert/strict";
+// The list matcher chooses the same pairs as a comparison of all elements.
+import { deepEqual, equal, throws } from "node:assert/strict";
 import type { Json } from "../rest.ts";
-import { getElementTraits, pairElements } from "../src/schema/equality.ts";
+import { getElementTraits } from "../src/schema/equality.ts";
 import { Comparison } from "../src/rest/resource/comparison.ts";
 import { findCounterparts } from "../src/rest/resource/counterparts.ts";
 import {
@@ -13,15 +13,12 @@ import { findPartners } from "../src/rest/resource/masks.ts";
 import { SchemaCursor } from "../src/schema/schema_cursor.ts";
 import { SchemaFunctions } from "../src/schema/schema_functions.ts";
 import { Rules } from "../src/testing/rules.ts";
-import {
-  createElementFinder,
-  getChildCounterpart,
-} from "../src/values/translation.ts";
-import { isContainer, isSameJson, mapValues } from "../src/values/values.ts";
-import * as plainCounterparts from "./plain_matchers/counterparts.ts";
+import type { Traits } from "../src/values/element_index.ts";
+import { ListMatcher, type Predicate } from "../src/values/list_matcher.ts";
+import { getElementCounterparts } from "../src/values/translation.ts";
+import { isContainer, mapValues } from "../src/values/values.ts";
 import * as plainEquality from "./plain_matchers/equality.ts";
 import * as plainMasks from "./plain_matchers/masks.ts";
-import * as plainTranslation from "./plain_matchers/translation.ts";
 
 const ROUNDS = 600;
 const FIELDS = ["id", "name", "key", "value"];
@@ -152,14 +149,16 @@ function property(name: string, check: (random: Random) => unknown): void {
   });
 }
 
-/** Runs a pairing to its end, and returns the pairs in their order. */
-function runPairing(
-  pairing: ReturnType<typeof pairElements>,
-  areEqual: (left: number, right: number) => boolean,
-): [number, number][] {
-  let step = pairing.next();
-  while (!step.done) step = pairing.next(areEqual(...step.value));
-  return [...step.value];
+/** Asserts that `pairMost` chooses the same pairs as its reference. */
+function assertSamePairs(
+  matches: Predicate,
+  left: Traits[],
+  right: Traits[],
+): void {
+  const matcher = new ListMatcher(left, right);
+  matcher.pairMost(matches, left, right);
+
+  deepEqual(matcher.partners, plainEquality.pairMost(matches, left, right));
 }
 
 /** Returns the schema of an unordered list with random rules. */
@@ -200,10 +199,7 @@ property("any relation gets the same pairs", (random) => {
 
   const areEqual = (index: number, partner: number): boolean =>
     relation[index][partner];
-  deepEqual(
-    runPairing(pairElements(left, right), areEqual),
-    runPairing(plainEquality.pairElements(left, right), areEqual),
-  );
+  assertSamePairs(areEqual, left, right);
 });
 
 property("the test helpers get the same pairs", (random) => {
@@ -216,13 +212,10 @@ property("the test helpers get the same pairs", (random) => {
     !rules.hasChanged(left[index], right[partner]);
 
   const equality = schema.getAll("x-equality");
-  const pairing = pairElements(
+  assertSamePairs(
+    areEqual,
     getElementTraits(schema, equality, left, "expected"),
     getElementTraits(schema, equality, right, "actual"),
-  );
-  deepEqual(
-    runPairing(pairing, areEqual),
-    runPairing(plainEquality.pairElements(left, right), areEqual),
   );
 });
 
@@ -245,44 +238,51 @@ property("unordered props compare the same", async (random) => {
   );
 });
 
-property("configured items get the same counterparts", (random) => {
-  const [items, elements] = random.lists();
+Deno.test("configured items find their counterparts", () => {
   const apiNames = new Map(FIELDS.map((name) => [name, name]));
+  const locate = (items: Json[], elements: Json[]): number[] =>
+    findCounterparts(items, elements, apiNames).map((match) =>
+      elements.indexOf(match)
+    );
 
-  const run = (find: typeof findCounterparts): unknown => {
-    try {
-      return find(items, elements, apiNames).map((match) =>
-        elements.indexOf(match)
-      );
-    } catch (error) {
-      return String(error);
-    }
-  };
-  deepEqual(run(findCounterparts), run(plainCounterparts.findCounterparts));
+  const plain = { name: "a" };
+  const first = { name: "a", key: 1 };
+  const second = { name: "a", key: 2 };
+
+  // The item with more fields chooses first, and `1` equals `"1"`.
+  deepEqual(locate([plain, { ...first, key: "1" }], [first, second]), [1, 0]);
+  deepEqual(locate([{ name: "b" }, second], [first]), [-1, 0]);
+  deepEqual(locate([{ id: 1, name: "a" }], [{ id: 2, name: "a" }, { id: 1 }]), [
+    1,
+  ]);
+
+  // Among different candidates, only the position can decide.
+  deepEqual(locate([plain, plain], [first, second]), [0, 1]);
+  deepEqual(locate([plain], [first, { ...first }]), [0]);
+  throws(() => locate([plain], [first, second]), /several elements .* by name/);
 });
 
-property("returned elements get the same translations", (random) => {
-  const [output, returned] = random.lists();
-  const input = output.map((_, index) => ({ value: index }));
-  const find = createElementFinder({ input, output });
-  const findPlainly = plainTranslation.createElementFinder({ input, output });
-
-  for (const [index, element] of returned.entries()) {
-    const match = find(element, String(index));
-    const plain = findPlainly(element, String(index));
-    equal(match.input, plain.input);
-
-    const value = element?.value;
-    const { alternatives = [] } = getChildCounterpart(match, "value");
-    const { alternatives: all = [] } = plainTranslation.getChildCounterpart(
-      plain,
-      "value",
+Deno.test("returned elements find their translations", () => {
+  const locate = (output: Json[], returned: Json[]): unknown[] =>
+    getElementCounterparts({ input: [...output.keys()], output }, returned).map(
+      ({ input }) => input,
     );
-    deepEqual(
-      alternatives.flatMap((others) => others.withOutput(value)).map((it) =>
-        it.input
-      ),
-      all.filter((it) => isSameJson(it.output, value)).map((it) => it.input),
-    );
-  }
+
+  const plain = { name: "a" };
+  const first = { name: "a", key: 1, value: "x" };
+  const second = { name: "a", key: 2, value: "y" };
+
+  // The server adds, respells and changes fields.
+  deepEqual(
+    locate([plain, first], [{ ...first, id: 1 }, { name: "A", id: 2 }]),
+    [1, 0],
+  );
+  deepEqual(
+    locate([first, second], [{ ...second, key: 3 }, { ...first, value: "z" }]),
+    [1, 0],
+  );
+
+  // A changed element does not take the partner of an unchanged one.
+  deepEqual(locate([first, second], [{ ...first, key: 3 }, first]), [1, 0]);
+  deepEqual(locate([plain, plain], [plain, plain, plain]), [0, 1, undefined]);
 });

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { ElementIndex, type Traits } from "../values/element_index.ts";
+import type { Traits } from "../values/element_index.ts";
 import type { SchemaCursor } from "./schema_cursor.ts";
 import { parseTimestamp } from "../values/timestamp.ts";
 import {
@@ -75,87 +75,8 @@ export function areEqualByRule(
   return normalForm !== undefined && normalForm === normalize(right);
 }
 
-/** Yields the indexes of two elements, and receives whether they are equal. */
-type Pairing<Result> = Generator<[number, number], Result, boolean>;
-
 /** The role of an array in a comparison. */
 export type Side = "expected" | "actual";
-
-/** A left element in search of a partner. */
-interface Seeker {
-  index: number;
-  /** The right element that it gives up if it finds another one. */
-  previous?: number;
-  /** The paired right elements that it has yet to try. */
-  candidates?: Iterator<number>;
-}
-
-/**
- * Pairs as many elements of two unordered arrays as possible, and returns the
- * left index for each paired right one. The caller compares the elements, so
- * that it can await an equality function. Elements with conflicting traits
- * count as different.
- */
-export function* pairElements(
-  left: Traits[],
-  right: Traits[],
-): Pairing<Map<number, number>> {
-  const owners = new Map<number, number>();
-  const taken = new Set<number>();
-  const all = new ElementIndex(right);
-  const paired = new ElementIndex(right, []);
-
-  // An element that could not be freed stays so until some pairs change.
-  let tried = new Set<number>();
-
-  function* findEqual(
-    index: number,
-    candidates: Iterator<number>,
-  ): Pairing<number | undefined> {
-    for (let next = candidates.next(); !next.done; next = candidates.next()) {
-      if (yield [index, next.value]) return next.value;
-    }
-    return undefined;
-  }
-
-  function* assign(start: number): Pairing<void> {
-    const chain: Seeker[] = [{ index: start }];
-
-    while (chain.length > 0) {
-      const seeker = chain.at(-1)!;
-      const { index } = seeker;
-
-      if (!seeker.candidates) {
-        const free = yield* findEqual(index, all.find(left[index], taken));
-        if (free !== undefined) return shiftPartners(chain, free);
-
-        seeker.candidates = paired.find(left[index], tried);
-      }
-
-      // Take the partner of an element that has another choice.
-      const partner = yield* findEqual(index, seeker.candidates);
-      if (partner === undefined) {
-        chain.pop();
-      } else {
-        tried.add(partner);
-        chain.push({ index: owners.get(partner)!, previous: partner });
-      }
-    }
-  }
-
-  function shiftPartners(chain: Seeker[], free: number): void {
-    taken.add(free);
-    paired.add(free);
-    if (chain.length > 1) tried = new Set();
-
-    for (const [step, { index }] of chain.entries()) {
-      owners.set(chain[step + 1]?.previous ?? free, index);
-    }
-  }
-
-  for (const index of left.keys()) yield* assign(index);
-  return owners;
-}
 
 /**
  * Returns the traits of each element of an array, which never conflict for

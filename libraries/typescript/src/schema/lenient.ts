@@ -7,8 +7,8 @@
 
 import { parse, type Schema } from "./schema.ts";
 import {
-  createElementFinder,
   getChildCounterpart,
+  getElementCounterparts,
   type Translation,
 } from "../values/translation.ts";
 import {
@@ -235,7 +235,7 @@ function convertDeclaredChildren(
   const convertChild = (child: unknown, key: string): unknown => {
     const schema = getChildSchema(def, key);
     if (!schema) return undefined;
-    return toInput(schema, child, findCounterpart(child, key));
+    return toInput(schema, child, findCounterpart(key));
   };
 
   return mapChildren(container, convertChild, getDeclaredFields(def));
@@ -259,7 +259,7 @@ function convertUndeclaredChildren(
       !(key in parsed);
     if (isDropped) return undefined;
 
-    return toInput(undefined, child, findCounterpart(child, key));
+    return toInput(undefined, child, findCounterpart(key));
   });
 }
 
@@ -272,11 +272,12 @@ function createCounterpartFinder(
   container: object,
   counterpart: Translation,
   def: Definition | undefined,
-): (child: unknown, key: string) => Translation {
+): (key: string) => Translation {
   const isList = Array.isArray(container) && def?.type !== "tuple";
-  if (isList) return createElementFinder(counterpart);
+  if (!isList) return (key) => getChildCounterpart(counterpart, key);
 
-  return (_child, key) => getChildCounterpart(counterpart, key);
+  const elements = getElementCounterparts(counterpart, container);
+  return (key) => elements[Number(key)];
 }
 
 /** Whether `value` is valid, and parsing leaves it unchanged. */

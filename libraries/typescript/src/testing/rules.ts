@@ -10,7 +10,6 @@ import {
   areEquivalent,
   differsInPresence,
   getElementTraits,
-  pairElements,
 } from "../schema/equality.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
@@ -22,6 +21,7 @@ import {
   type PlainObject,
   toArray,
 } from "../values/values.ts";
+import { ListMatcher } from "../values/list_matcher.ts";
 
 /** A value that differs from the expected one. */
 interface Difference {
@@ -312,30 +312,21 @@ export class Rules {
     if (!this.#cursor.getAll("x-equality").includes("unordered")) return actual;
 
     const equality = this.#collectInherited("x-equality");
-    const pairing = pairElements(
+    const matcher = new ListMatcher(expected, actual);
+    matcher.pairMost(
+      (index, partner) =>
+        !this.#child(index).hasChanged(expected[index], actual[partner]),
       getElementTraits(this.#cursor, equality, expected, "expected"),
       getElementTraits(this.#cursor, equality, actual, "actual"),
     );
-
-    let step = pairing.next();
-    while (!step.done) {
-      const [index, partner] = step.value;
-      step = pairing.next(
-        !this.#child(index).hasChanged(expected[index], actual[partner]),
-      );
-    }
-
-    const owners = step.value;
-    const matches = new Map(
-      [...owners].map(([partner, index]) => [index, actual[partner]]),
-    );
-    const unmatched = actual.filter((_, partner) => !owners.has(partner));
+    const unmatched = actual.filter((_, partner) => matcher.isFree(partner));
 
     // The other elements fill the gaps in their original order.
     const sorted: unknown[] = [];
     for (const index of expected.keys()) {
-      if (matches.has(index)) {
-        sorted.push(matches.get(index));
+      const partner = matcher.partners.get(index);
+      if (partner !== undefined) {
+        sorted.push(actual[partner]);
       } else if (unmatched.length > 0) {
         sorted.push(unmatched.shift());
       }

@@ -4,13 +4,16 @@
  * @module
  */
 
-import { SimilarityIndex } from "./similarity_index.ts";
+import { ListMatcher, searchByTraits } from "./list_matcher.ts";
 import {
   getChild,
   getOrCreate,
   isContainer,
   toCanonicalJson,
 } from "./values.ts";
+
+/** A leaf that more elements share does not suggest a partner. This bounds the search. */
+const MAX_LEAF_OWNERS = 16;
 
 /** A value before and after parsing. */
 export interface Translation {
@@ -80,14 +83,14 @@ function isTransformed({ input, output }: Translation): boolean {
 }
 
 /**
- * Creates a function that pairs each element of an array from the server with
- * an element of the stored array `parent`. It compares content, because a
- * server may reorder and modify elements. `key` is the element's index, which
- * decides among equally good matches.
+ * Returns the element of the stored array `parent` for each element of an array
+ * from the server. It compares content, because a server may reorder and modify
+ * elements. The position decides among equally good matches.
  */
-export function createElementFinder(
+export function getElementCounterparts(
   parent: Translation,
-): (element: unknown, key: string) => Translation {
+  elements: unknown[],
+): Translation[] {
   const { input, output, alternatives: otherArrays = [] } = parent;
   const storedElements = splitElements({ input, output });
   const alternatives = [
@@ -95,15 +98,80 @@ export function createElementFinder(
     ...otherArrays.map((arrays) => arrays.elements),
   ];
 
-  const unmatched = new SimilarityIndex(
-    storedElements.map((stored) => new Set(collectLeaves(stored.output))),
+  const partners = pairByLeaves(
+    elements.map((element) => collectLeaves(element)),
+    storedElements.map((stored) => collectLeaves(stored.output)),
   );
 
-  return (element, key) => {
-    const index = unmatched.takeBestMatch(collectLeaves(element), Number(key));
-    const match: Translation | undefined = storedElements[index];
+  return elements.map((_, index) => {
+    const match: Translation | undefined =
+      storedElements[partners.get(index) ?? index];
     return { input: match?.input, output: match?.output, alternatives };
-  };
+  });
+}
+
+/** Returns the stored partners of the returned elements, given their leaves. */
+function pairByLeaves(
+  returned: string[][],
+  stored: string[][],
+): ReadonlyMap<number, number> {
+  const matcher = new ListMatcher(returned, stored);
+
+  // A leaf that only one list has was added, omitted or changed by the server.
+  const left = joinCommonLeaves(returned, stored);
+  const right = joinCommonLeaves(stored, returned);
+  const search = searchByTraits(
+    (index) => new Map([["", left[index]]]),
+    () => right.map((text) => new Map([["", text]])),
+  );
+  matcher.pairFirst((index, partner) => left[index] === right[partner], search);
+
+  if (matcher.partners.size < returned.length) {
+    pairSimilar(matcher, returned, stored);
+  }
+  return matcher.partners;
+}
+
+/** Returns a string for the leaves of each element that also occur in `others`. */
+function joinCommonLeaves(elements: string[][], others: string[][]): string[] {
+  const common = new Set(others.flat());
+  return elements.map((leaves) =>
+    leaves.filter((leaf) => common.has(leaf)).sort().join("\n")
+  );
+}
+
+/** Pairs each remaining element with the one that shares the most leaves. */
+function pairSimilar(
+  matcher: ListMatcher,
+  returned: string[][],
+  stored: string[][],
+): void {
+  const owners = new Map<string, number[]>();
+  for (const [partner, leaves] of stored.entries()) {
+    if (!matcher.isFree(partner)) continue;
+    for (const leaf of new Set(leaves)) {
+      getOrCreate(owners, leaf, () => []).push(partner);
+    }
+  }
+
+  for (const [index, leaves] of returned.entries()) {
+    if (matcher.partners.has(index)) continue;
+
+    const votes = leaves
+      .map((leaf) => owners.get(leaf) ?? [])
+      .filter(({ length }) => length <= MAX_LEAF_OWNERS)
+      .flat()
+      .filter((partner) => matcher.isFree(partner));
+    const votesByPartner = Map.groupBy(votes, (partner) => partner);
+    const score = (partner: number): number =>
+      votesByPartner.get(partner)?.length ?? 0;
+
+    // The sort is stable, so the same position wins a tie.
+    const [best] = [index, ...votesByPartner.keys()].sort((left, right) =>
+      score(right) - score(left)
+    );
+    if (score(best) > 0) matcher.pair(index, best);
+  }
 }
 
 /** Splits the translation of an array into one for each element. */

@@ -1,23 +1,18 @@
-// The reference for the indexed matcher: it compares every pair of elements.
+// The reference for `pairMost`: it compares every pair of elements.
+import type { Predicate } from "../../src/values/list_matcher.ts";
 
-/** Yields the indexes of two elements, and receives whether they are equal. */
-type Pairing<Result> = Generator<[number, number], Result, boolean>;
-
-/**
- * Pairs as many elements of two unordered arrays as possible, and returns the
- * left index for each paired right one. The caller compares the elements, so
- * that it can await an equality function.
- */
-export function* pairElements(
+/** Pairs as many elements as possible, and returns each left one's partner. */
+export function pairMost(
+  matches: Predicate,
   left: unknown[],
   right: unknown[],
-): Pairing<Map<number, number>> {
+): Map<number, number> {
   const owners = new Map<number, number>();
   const free = new Set(right.keys());
 
-  function* assign(index: number, tried: Set<number>): Pairing<boolean> {
+  function assign(index: number, tried: Set<number>): boolean {
     for (const partner of free) {
-      if (yield [index, partner]) {
+      if (matches(index, partner)) {
         owners.set(partner, index);
         return free.delete(partner);
       }
@@ -25,10 +20,10 @@ export function* pairElements(
 
     // Take the partner of an element that has another choice.
     for (const [partner, owner] of owners) {
-      if (tried.has(partner) || !(yield [index, partner])) continue;
+      if (tried.has(partner) || !matches(index, partner)) continue;
 
       tried.add(partner);
-      if (yield* assign(owner, tried)) {
+      if (assign(owner, tried)) {
         owners.set(partner, index);
         return true;
       }
@@ -36,6 +31,6 @@ export function* pairElements(
     return false;
   }
 
-  for (const index of left.keys()) yield* assign(index, new Set());
-  return owners;
+  for (const index of left.keys()) assign(index, new Set());
+  return new Map([...owners].map(([partner, index]) => [index, partner]));
 }

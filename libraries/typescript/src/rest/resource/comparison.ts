@@ -10,7 +10,6 @@ import {
   areEquivalent,
   differsInPresence,
   getElementTraits,
-  pairElements,
   type Side,
 } from "../../schema/equality.ts";
 import type { SchemaCursor } from "../../schema/schema_cursor.ts";
@@ -21,6 +20,7 @@ import {
   isContainer,
   isRecord,
 } from "../../values/values.ts";
+import { ListMatcher } from "../../values/list_matcher.ts";
 
 /** Two values at the same position. */
 export interface Pair {
@@ -127,19 +127,19 @@ export class Comparison {
         : getElementTraits(schema, inheritedRules, items, side);
 
     const element = { schema: schema.child(0), inheritedRules };
-    const pairing = pairElements(
+    const matcher = new ListMatcher(expectedItems, actualItems);
+    await matcher.pairMostAsync(
+      (index, partner) =>
+        this.matches({
+          ...element,
+          expected: expectedItems[index],
+          actual: actualItems[partner],
+        }),
       getTraits(expectedItems, "expected"),
       getTraits(actualItems, "actual"),
     );
 
-    let step = pairing.next();
-    while (!step.done) {
-      const expected = expectedItems[step.value[0]];
-      const actual = actualItems[step.value[1]];
-      step = pairing.next(await this.matches({ ...element, expected, actual }));
-    }
-
-    return step.value.size === expectedItems.length;
+    return matcher.partners.size === expectedItems.length;
   }
 
   /** Whether one of the script's equality functions accepts two values. */

@@ -7,19 +7,26 @@
 
 import { ElementIndex, type Traits } from "../../values/element_index.ts";
 import {
+  ListMatcher,
+  type Predicate,
+  type Search,
+} from "../../values/list_matcher.ts";
+import {
   getChild,
-  getOrCreate,
   isContainer,
   toArray,
   toCanonicalJson,
 } from "../../values/values.ts";
 
-/** The unmatched elements that have the same values as some equal items. */
-interface Candidates {
-  indexes: Set<number>;
-  /** Those of `indexes` at which one of the items is still unmatched. */
-  aligned: Set<number>;
-  isInterchangeable?: boolean;
+/** The declared fields of a server's element, by their names in the props. */
+type Fields = Record<string, unknown>;
+
+/** The lists to pair. */
+interface Lists {
+  items: unknown[];
+  elements: Fields[];
+  matcher: ListMatcher;
+  elementIndex: ElementIndex;
 }
 
 /**
@@ -33,93 +40,80 @@ export function findCounterparts(
   serverList: unknown,
   apiNames: Map<string, string>,
 ): unknown[] {
-  const matcher = new Matcher(items, toArray(serverList), apiNames);
+  const serverElements = toArray(serverList);
+  const elements = serverElements.map((element) =>
+    readFields(element, apiNames)
+  );
+
+  const returnedFields = [...apiNames.keys()].filter((name) =>
+    elements.some((element) => element[name] != null)
+  );
+  const scalars = items.map((item) => getScalarFields(item, returnedFields));
+
+  // An item that sets more fields has fewer candidates, so it chooses first.
+  const order = [...items.keys()];
+  order.sort((left, right) => scalars[right].length - scalars[left].length);
+
+  const matcher = new ListMatcher(items, elements);
+  const elementIndex = new ElementIndex(
+    elements.map((element) => getTraits(element, returnedFields)),
+  );
+  const lists = { items, elements, matcher, elementIndex };
 
   // Try the strictest comparison first.
-  matcher.matchBy();
-  matcher.matchBy("id");
-  matcher.matchBy("name");
+  for (const field of [undefined, "id", "name"]) {
+    const remaining = order.filter((at) => !matcher.partners.has(at));
+    const getNames = (at: number): string[] =>
+      scalars[at].filter((name) => field === undefined || name === field);
 
-  return items.map((_, index) => matcher.matches.get(index));
+    const groups = Map.groupBy(
+      remaining,
+      (at) =>
+        toCanonicalJson(
+          getNames(at).map((name) => [name, getChild(items[at], name)]),
+        ),
+    );
+    for (const group of groups.values()) {
+      const names = getNames(group[0]);
+      if (names.length > 0) pairEqualItems(lists, group, names);
+    }
+  }
+
+  return items.map((_, at) => serverElements[matcher.partners.get(at) ?? -1]);
 }
 
 /**
- * Pairs configured items with the server's elements. Both are known by index.
+ * Pairs a group of items, which are equal in the fields `names`, with the
+ * elements that have the same values. Throws if the choice is ambiguous.
  */
-class Matcher {
-  /** The server's element for each item that has one so far. */
-  readonly matches = new Map<number, unknown>();
+function pairEqualItems(
+  { items, elements, matcher, elementIndex }: Lists,
+  group: number[],
+  names: string[],
+): void {
+  const item = items[group[0]];
+  const traits = getTraits(item, names);
+  const matches: Predicate = (_, partner) =>
+    names.every((name) => String(elements[partner][name]) === traits.get(name));
+  const search: Search = (_, taken) => elementIndex.find(traits, taken);
+  const candidates = new Set(matcher.find(group[0], matches, search));
 
-  readonly #items: unknown[];
-  readonly #elements: unknown[];
-  readonly #apiNames: Map<string, string>;
-  readonly #matchedElements = new Set<number>();
-  readonly #index: ElementIndex;
-  /** The candidates of the items so far, by their fields and values. */
-  readonly #candidates = new Map<string, Candidates>();
-  /** The candidates that each element is among. */
-  readonly #memberships: Candidates[][];
-  /** A number for each value, which tells `1` from `"1"`. */
-  readonly #valueIds = new Map<unknown, number>();
+  // A candidate is misplaced unless an equal item waits at its position.
+  const isWaiting = (at: number): boolean =>
+    !matcher.partners.has(at) &&
+    names.every((name) => getChild(items[at], name) === getChild(item, name));
+  const misplaced = new Set([...candidates].filter((at) => !isWaiting(at)));
 
-  /** `apiNames` maps each declared field to the API's name for it. */
-  constructor(
-    items: unknown[],
-    elements: unknown[],
-    apiNames: Map<string, string>,
-  ) {
-    this.#items = items;
-    this.#elements = elements;
-    this.#apiNames = apiNames;
-    this.#memberships = elements.map(() => []);
-
-    const names = this.#getReturnedFields();
-    const traits = elements.map((element) =>
-      getTraits(names, (name) => this.#read(element, name))
-    );
-    this.#index = new ElementIndex(traits);
-  }
-
-  /**
-   * Matches the remaining items by one field, or by all their scalar fields.
-   */
-  matchBy(field?: string): void {
-    const returnedFields = this.#getReturnedFields();
-    const scalarsByItem = this.#items.map((item) =>
-      getScalarFields(item, returnedFields)
-    );
-
-    // An item that sets more fields has fewer candidates, so it chooses first.
-    const order = [...this.#items.keys()];
-    order.sort((left, right) =>
-      scalarsByItem[right].length - scalarsByItem[left].length
-    );
-
-    for (const index of order) {
-      if (this.matches.has(index)) continue;
-
-      let names = scalarsByItem[index];
-      if (field !== undefined) names = names.filter((name) => name === field);
-      if (names.length > 0) this.#match(index, names);
-    }
-  }
-
-  /**
-   * Pairs the item at `index` with an unmatched element that has the same
-   * values for the fields in `names`, if any. Throws if the choice is
-   * ambiguous.
-   */
-  #match(index: number, names: string[]): void {
-    const candidates = this.#getCandidates(this.#items[index], names);
-    const { indexes, aligned } = candidates;
-    if (indexes.size === 0) return;
+  let isInterchangeable = false;
+  for (const index of group) {
+    if (candidates.size === 0) return;
 
     // Equal items keep their positions if they and the candidates all line up.
-    const keepsPosition = aligned.has(index) && aligned.size === indexes.size;
+    const keepsPosition = candidates.has(index) && misplaced.size === 0;
     if (!keepsPosition) {
-      candidates.isInterchangeable ||= this.#areInterchangeable(indexes);
+      isInterchangeable ||= areEqual([...candidates].map((at) => elements[at]));
     }
-    if (!keepsPosition && !candidates.isInterchangeable) {
+    if (!keepsPosition && !isInterchangeable) {
       const fields = names.join(", ");
       throw new Error(
         `Element ${index} of a list matches several elements on the server by ${fields}\n` +
@@ -127,95 +121,39 @@ class Matcher {
       );
     }
 
-    const [chosen] = keepsPosition ? [index] : indexes;
-    this.#matchedElements.add(chosen);
-    this.matches.set(index, this.#elements[chosen]);
+    const [chosen] = keepsPosition ? [index] : candidates;
+    matcher.pair(index, chosen);
 
-    for (const others of this.#memberships[chosen]) {
-      others.indexes.delete(chosen);
-      others.aligned.delete(chosen);
-    }
-    for (const others of this.#memberships[index] ?? []) {
-      others.aligned.delete(index);
-    }
-  }
-
-  /** Returns the candidates for the items that equal `item` in `names`. */
-  #getCandidates(item: unknown, names: string[]): Candidates {
-    const ids = this.#valueIds;
-    const valueIds = names.map((name) =>
-      getOrCreate(ids, getChild(item, name), () => ids.size)
-    );
-
-    const key = JSON.stringify([names, valueIds]);
-    const find = (): Candidates => this.#findCandidates(item, names);
-    return getOrCreate(this.#candidates, key, find);
-  }
-
-  /** Collects the unmatched elements that have the values of `item`. */
-  #findCandidates(item: unknown, names: string[]): Candidates {
-    const candidates: Candidates = { indexes: new Set(), aligned: new Set() };
-    const traits = getTraits(names, (name) => getChild(item, name));
-
-    for (const index of this.#index.find(traits, this.#matchedElements)) {
-      if (!this.#hasSameValues(index, item, names)) continue;
-
-      candidates.indexes.add(index);
-      this.#memberships[index].push(candidates);
-
-      const isSame = names.every((name) =>
-        getChild(this.#items[index], name) === getChild(item, name)
-      );
-      if (isSame && !this.matches.has(index)) candidates.aligned.add(index);
-    }
-    return candidates;
-  }
-
-  /**
-   * Whether the element at index `candidate` has the values of `item` for the
-   * fields in `names`. Compares them as strings, so `1` equals `"1"`.
-   */
-  #hasSameValues(candidate: number, item: unknown, names: string[]): boolean {
-    return names.every((name) => {
-      const value = this.#read(this.#elements[candidate], name);
-      return String(value) === String(getChild(item, name));
-    });
-  }
-
-  /** Whether the elements at these indexes are equal in all declared fields. */
-  #areInterchangeable(candidates: Set<number>): boolean {
-    const names = [...this.#apiNames.keys()];
-    const variants = new Set<string | undefined>();
-
-    for (const candidate of candidates) {
-      const element = this.#elements[candidate];
-      const values = names.map((name) => this.#read(element, name));
-      variants.add(toCanonicalJson(values));
-    }
-
-    return variants.size === 1;
-  }
-
-  /**
-   * Returns the declared fields that at least one of the server's elements has.
-   */
-  #getReturnedFields(): string[] {
-    const names = [...this.#apiNames.keys()];
-    return names.filter((name) =>
-      this.#elements.some((element) => this.#read(element, name) != null)
-    );
-  }
-
-  /** Reads a declared field of a server's element by its API name. */
-  #read(element: unknown, name: string): unknown {
-    return getChild(element, this.#apiNames.get(name)!);
+    candidates.delete(chosen);
+    misplaced.delete(chosen);
+    if (candidates.has(index)) misplaced.add(index);
   }
 }
 
-/** Returns the fields in `names` as strings, apart from arrays and objects. */
-function getTraits(names: string[], read: (name: string) => unknown): Traits {
-  const scalarNames = names.filter((name) => !isContainer(read(name)));
-  return new Map(scalarNames.map((name) => [name, String(read(name))]));
+/** Whether all elements are equal. A missing field counts as `null`. */
+function areEqual(elements: Fields[]): boolean {
+  const variants = elements.map((fields) =>
+    toCanonicalJson(Object.values(fields))
+  );
+  return new Set(variants).size === 1;
+}
+
+/** Reads the declared fields of a server's element by their API names. */
+function readFields(element: unknown, apiNames: Map<string, string>): Fields {
+  const entries = [...apiNames].map((
+    [name, apiName],
+  ) => [name, getChild(element, apiName)]);
+  return Object.fromEntries(entries);
+}
+
+/** Returns the scalar fields in `names` as strings, so that `1` equals `"1"`. */
+function getTraits(value: unknown, names: string[]): Traits {
+  const scalarNames = names.filter((name) =>
+    !isContainer(getChild(value, name))
+  );
+  return new Map(
+    scalarNames.map((name) => [name, String(getChild(value, name))]),
+  );
 }
 
 /** Returns those of `names` for which `item` has a scalar value. */

@@ -21,6 +21,11 @@ import {
 } from "../../values/values.ts";
 import { omitUndefined } from "../../protocol/wire.ts";
 import { isCredentialName } from "../../schema/secrets.ts";
+import {
+  ListMatcher,
+  type Search,
+  searchByTraits,
+} from "../../values/list_matcher.ts";
 
 /** A placeholder for a whole secret, such as `****` or `[redacted]`. */
 const MASK =
@@ -64,9 +69,6 @@ export interface Mask extends Position {
 
 /** Returns the value to use in place of a mask, or `undefined` to omit it. */
 type Fallback = (mask: Mask) => unknown;
-
-/** Yields the indexes of the known elements that may match an item. */
-type Search = (item: unknown, taken: Set<number>) => Iterable<number>;
 
 /** Whether a value is a placeholder for a whole secret. */
 export function isMask(value: unknown): boolean {
@@ -256,8 +258,7 @@ export function findPartners(
   items: unknown[],
   known: unknown[],
 ): Map<number, unknown> {
-  const partners = new Map<number, unknown>();
-  const taken = new Set<number>();
+  const matcher = new ListMatcher(items, known);
   const passes = [
     [isSameJson, searchByJson],
     [hasSameVisibleValues, searchByVisibleValues],
@@ -265,58 +266,42 @@ export function findPartners(
   ] as const;
 
   for (const [matches, createSearch] of passes) {
-    let search: Search | undefined;
-
-    const findMatch = (item: unknown, index: number): number | undefined => {
-      const isFree = index < known.length && !taken.has(index);
-      if (isFree && matches(item, known[index])) return index;
-
-      search ??= createSearch(known);
-      for (const other of search(item, taken)) {
-        if (matches(item, known[other])) return other;
-      }
-      return undefined;
-    };
-
-    for (const [index, item] of items.entries()) {
-      if (partners.has(index)) continue;
-
-      const match = findMatch(item, index);
-      if (match === undefined) continue;
-
-      taken.add(match);
-      partners.set(index, known[match]);
-    }
+    matcher.pairFirst(
+      (index, partner) => matches(items[index], known[partner]),
+      createSearch(items, known),
+    );
   }
 
   // The server may have normalized an element that has no identifier.
-  if (items.length !== known.length) return partners;
-
-  for (const index of known.keys()) {
-    if (taken.has(index)) continue;
-
-    const isAnonymous =
-      findIdentifier(items[index], known[index]) === undefined;
-    if (isAnonymous && !partners.has(index)) partners.set(index, known[index]);
+  if (items.length === known.length) {
+    matcher.pairFirst((index, partner) =>
+      findIdentifier(items[index], known[partner]) === undefined
+    );
   }
-  return partners;
+
+  return new Map(
+    [...matcher.partners].map(([index, partner]) => [index, known[partner]]),
+  );
 }
 
 /** Indexes the known elements for {@linkcode isSameJson}. */
-function searchByJson(known: unknown[]): Search {
+function searchByJson(items: unknown[], known: unknown[]): Search {
   const getTraits = (value: unknown): Traits =>
     new Map([["", String(toCanonicalJson(value))]]);
 
-  const index = new ElementIndex(known.map(getTraits));
-  return (item, taken) => index.find(getTraits(item), taken);
+  return searchByTraits(
+    (index) => getTraits(items[index]),
+    () => known.map(getTraits),
+  );
 }
 
 /** Indexes the known elements for {@linkcode hasSameVisibleValues}. */
-function searchByVisibleValues(known: unknown[]): Search {
-  const index = new ElementIndex(
-    known.map((element) => collectScalars(element, (value) => value == null)),
+function searchByVisibleValues(items: unknown[], known: unknown[]): Search {
+  return searchByTraits(
+    (index) => collectScalars(items[index], mayHaveMask),
+    () =>
+      known.map((element) => collectScalars(element, (value) => value == null)),
   );
-  return (item, taken) => index.find(collectScalars(item, mayHaveMask), taken);
 }
 
 /** Returns the JSON of each scalar in a value that is not ignored, by path. */
@@ -337,7 +322,7 @@ function collectScalars(
 }
 
 /** Indexes the known elements for {@linkcode hasSameIdentifier}. */
-function searchByIdentifier(known: unknown[]): Search {
+function searchByIdentifier(items: unknown[], known: unknown[]): Search {
   const getTraits = (value: unknown, names: string[]): Traits =>
     new Map(names.map((name) => [name, String(spell(value, name))]));
 
@@ -352,7 +337,8 @@ function searchByIdentifier(known: unknown[]): Search {
     return new ElementIndex(traits, identified);
   };
 
-  return (item, taken) => {
+  return (position, taken) => {
+    const item = items[position];
     const shown = getShownIdentifiers(item);
     const index = getOrCreate(indexes, shown.join(), () => createIndex(shown));
     return index.find(getTraits(item, shown), taken);

@@ -286,3 +286,44 @@ Deno.test("returned elements find their translations", () => {
   deepEqual(locate([first, second], [{ ...first, key: 3 }, first]), [1, 0]);
   deepEqual(locate([plain, plain], [plain, plain, plain]), [0, 1, undefined]);
 });
+
+Deno.test("the test helpers keep a secret with its own element", () => {
+  const properties = {
+    label: {},
+    name: { "x-equality": "case-insensitive" },
+    token: { "x-unreadable": true },
+  };
+  const list = { items: { properties } };
+  const merge = (
+    part: string,
+    method: "mergeRead" | "mergeUpdate",
+    stored: Json[],
+    returned: Json[],
+  ): unknown[] => {
+    const withTokens = stored.map((item, token) => ({ ...item, token }));
+    const merged: Json = Rules.of({ [part]: list }, part)[method](
+      withTokens,
+      returned,
+    );
+    return merged.map((item: Json) => item.token);
+  };
+
+  // Equality rules apply to the key, and other fields tell duplicates apart.
+  const twins = [{ name: "a", size: 1 }, { name: "a", size: 2 }];
+  deepEqual(merge("state", "mergeRead", twins, twins.toReversed()), [1, 0]);
+  deepEqual(
+    merge("state", "mergeRead", twins, [{ name: "b" }, { name: "A", size: 1 }]),
+    [undefined, 0],
+  );
+
+  // Only a refresh prefers `id`.
+  const before = [{ id: 1, name: "a" }];
+  const renamed = [{ id: 1, name: "b" }];
+  deepEqual(merge("state", "mergeRead", before, renamed), [0]);
+  deepEqual(merge("state", "mergeUpdate", before, renamed), [undefined]);
+
+  // An optional string only identifies a prop.
+  const labels = [[{ label: "a" }], [{ label: "b" }]] as [Json[], Json[]];
+  deepEqual(merge("props", "mergeRead", ...labels), [undefined]);
+  deepEqual(merge("state", "mergeRead", ...labels), [0]);
+});

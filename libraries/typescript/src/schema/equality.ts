@@ -114,9 +114,7 @@ function listTraits(
   if (hasFunction || schema.is("x-unreadable")) return [];
 
   if (value == null && side === "expected") {
-    const isSupplied = schema.isComputed || schema.default != null ||
-      schema.getAll("x-default-function").length > 0;
-    return isSupplied ? [] : [[`${path}?`, "unset"]];
+    return isSupplied(schema) ? [] : [[`${path}?`, "unset"]];
   }
   if (isEmpty(value)) return [];
 
@@ -147,6 +145,12 @@ function listTraits(
 
   const trait = getScalarTrait(rules, value);
   return trait === undefined ? [] : [[path, trait], ...presence];
+}
+
+/** Whether the server, a default or a function supplies an omitted value. */
+export function isSupplied(schema: SchemaCursor): boolean {
+  return schema.isComputed || schema.default != null ||
+    schema.getAll("x-default-function").length > 0;
 }
 
 /** Returns a string that all equal scalars share, if there is one. */

@@ -22,6 +22,7 @@ import {
   toArray,
 } from "../values/values.ts";
 import { ListMatcher } from "../values/list_matcher.ts";
+import { findStoredElements } from "./elements.ts";
 
 /** A value that differs from the expected one. */
 interface Difference {
@@ -38,17 +39,19 @@ export class Rules {
   readonly #isRequired: boolean;
   /** Whether the value is inside a field, at a key that the schema does not declare. */
   readonly #isMapEntry: boolean;
+  readonly #isProp: boolean;
 
   /** Creates the rules at `cursor`. */
   constructor(
     cursor: SchemaCursor,
     parent?: Rules,
-    { isRequired = false, isMapEntry = false } = {},
+    { isRequired = false, isMapEntry = false, isProp = false } = {},
   ) {
     this.#cursor = cursor;
     this.#parent = parent;
     this.#isRequired = isRequired;
     this.#isMapEntry = isMapEntry;
+    this.#isProp = parent ? parent.#isProp : isProp;
   }
 
   /**
@@ -61,7 +64,8 @@ export class Rules {
     if (part !== "props") return new Rules(SchemaCursor.of(schemas[part]));
 
     const overlay = createComputedPropsOverlay(schemas);
-    return new Rules(SchemaCursor.of(schemas.props, overlay));
+    const cursor = SchemaCursor.of(schemas.props, overlay);
+    return new Rules(cursor, undefined, { isProp: true });
   }
 
   /** Whether the configuration differs from the stored value. */
@@ -223,11 +227,20 @@ export class Rules {
     returned: unknown,
   ): unknown {
     if (Array.isArray(returned)) {
-      const findStoredElement = createStoredElementFinder(toArray(stored));
-      return returned.map((item, index) => {
-        const storedItem = findStoredElement(item, index);
-        return this.#child(index)[method](storedItem, item);
+      const storedItems = findStoredElements(returned, toArray(stored), {
+        schema: this.#cursor,
+        equality: this.#collectInherited("x-equality"),
+        isProp: this.#isProp,
+        prefersId: method === "mergeRead",
+        haveSame: (field, left, right) =>
+          !this.#child(0).#child(field).hasChanged(
+            getChild(left, field),
+            getChild(right, field),
+          ),
       });
+      return returned.map((item, index) =>
+        this.#child(index)[method](storedItems[index], item)
+      );
     }
     if (returned != null && !isRecord(returned)) return returned;
 
@@ -394,32 +407,4 @@ export function withDefaults(value: unknown, defaults: unknown): unknown {
     completed.set(key, withDefaults(value[key], defaults[key]));
   }
   return Object.fromEntries(completed);
-}
-
-/**
- * Creates a function that finds the element of `stored` that corresponds to
- * `item`. It compares by `id` if both sides have IDs, or else by `name` if both
- * have names, or else by `index`.
- */
-function createStoredElementFinder(
-  stored: unknown[],
-): (item: unknown, index: number) => unknown {
-  const lookups = ["id", "name"].map((key) => {
-    const identified = stored.filter((other) => getChild(other, key) != null);
-    const groups = Map.groupBy(identified, (other) => getChild(other, key));
-    return { key, groups };
-  });
-
-  return (item, index) => {
-    for (const { key, groups } of lookups) {
-      const identifier = getChild(item, key);
-      if (identifier == null || groups.size === 0) continue;
-
-      // Among several matches, the one at the same position wins.
-      if (getChild(stored[index], key) === identifier) return stored[index];
-      return groups.get(identifier)?.[0];
-    }
-
-    return stored[index];
-  };
 }

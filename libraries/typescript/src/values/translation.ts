@@ -4,7 +4,7 @@
  * @module
  */
 
-import { ListMatcher, searchByTraits } from "./list_matcher.ts";
+import { ListMatcher, type Search } from "./list_matcher.ts";
 import {
   getChild,
   getOrCreate,
@@ -120,10 +120,16 @@ function pairByLeaves(
   // A leaf that only one list has was added, omitted or changed by the server.
   const left = joinCommonLeaves(returned, stored);
   const right = joinCommonLeaves(stored, returned);
-  const search = searchByTraits(
-    (index) => new Map([["", left[index]]]),
-    () => right.map((text) => new Map([["", text]])),
-  );
+
+  // Each search resumes its group's iterator, so duplicates stay linear.
+  const groups = Map.groupBy(right.keys(), (partner) => right[partner]);
+  const queues = new Map<string, Iterable<number>>();
+  const search: Search = (index) =>
+    getOrCreate(
+      queues,
+      left[index],
+      () => groups.get(left[index])?.values() ?? [],
+    );
   matcher.pairFirst((index, partner) => left[index] === right[partner], search);
 
   if (matcher.partners.size < returned.length) {
@@ -134,7 +140,9 @@ function pairByLeaves(
 
 /** Returns a string for the leaves of each element that also occur in `others`. */
 function joinCommonLeaves(elements: string[][], others: string[][]): string[] {
-  const common = new Set(others.flat());
+  const common = new Set<string>();
+  for (const leaves of others) for (const leaf of leaves) common.add(leaf);
+
   return elements.map((leaves) =>
     leaves.filter((leaf) => common.has(leaf)).sort().join("\n")
   );

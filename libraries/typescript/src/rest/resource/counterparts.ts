@@ -65,13 +65,12 @@ export function findCounterparts(
     const remaining = order.filter((at) => !matcher.partners.has(at));
     const getNames = (at: number): string[] =>
       scalars[at].filter((name) => field === undefined || name === field);
+    const getValues = (at: number): unknown[] =>
+      getNames(at).map((name) => [name, getChild(items[at], name)]);
 
     const groups = Map.groupBy(
       remaining,
-      (at) =>
-        toCanonicalJson(
-          getNames(at).map((name) => [name, getChild(items[at], name)]),
-        ),
+      (at) => toCanonicalJson(getValues(at)),
     );
     for (const group of groups.values()) {
       const names = getNames(group[0]);

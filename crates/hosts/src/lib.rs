@@ -14,6 +14,7 @@ pub mod restart;
 pub mod stored_objects;
 pub mod terraform_backend;
 pub mod terraform_command;
+pub mod terraform_module;
 pub mod terraform_plan;
 pub mod terraform_state;
 pub mod terraform_syntax;

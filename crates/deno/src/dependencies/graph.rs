@@ -1,29 +1,18 @@
 //! Selects the readable package folders from the output of `deno info --json`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use reqwest::Url;
-use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::{Package, Resolution, real_path};
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(super) struct Graph {
-    roots: Vec<String>,
-    modules: Vec<Json>,
-    redirects: BTreeMap<String, String>,
-    /// The packages that Deno installs itself, including those that only the lock file lists.
-    #[serde(default)]
-    npm_packages: BTreeMap<String, Json>,
-}
+use crate::imports::{ModuleGraph, NpmPackage};
 
 impl Resolution {
     /// Adds the packages whose code the scripts in `dir` import. Returns `false` if a module failed to load.
-    pub(super) fn add_graph(&mut self, graph: &Graph, npm_cache: &Path, dir: Option<&Path>) -> bool {
+    pub(super) fn add_graph(&mut self, graph: &ModuleGraph, npm_cache: &Path, dir: Option<&Path>) -> bool {
         let mut is_complete = true;
         let mut folders = Vec::new();
 
@@ -37,16 +26,12 @@ impl Resolution {
             pending.extend(graph.redirects.get(node).map(String::as_str));
 
             if let Some(package) = graph.npm_packages.get(node) {
-                pending.extend(elements(&package["dependencies"]).filter_map(Json::as_str));
+                pending.extend(package.dependencies.iter().map(String::as_str));
                 folders.extend(managed_folders(package, npm_cache, dir));
             }
 
-            let Some(module) = graph.modules.iter().find(|module| module["specifier"] == node) else { continue };
-            pending.extend(module["npmPackage"].as_str());
-            for import in elements(&module["dependencies"]).filter(|import| import["code"].is_object()) {
-                pending.extend(import["code"]["specifier"].as_str());
-                pending.extend(import["npmPackage"].as_str());
-            }
+            let Some(module) = graph.modules.iter().find(|module| module.specifier == node) else { continue };
+            pending.extend(module.npm_package.as_deref().into_iter().chain(module.code_imports()));
 
             if let Some(file) = Url::parse(node).ok().filter(|url| url.scheme() == "file")
                 && let Ok(file) = file.to_file_path()
@@ -55,7 +40,7 @@ impl Resolution {
                 self.watch_project(file.parent().unwrap_or(&file));
                 self.watch(file);
             } else {
-                is_complete &= module["error"].is_null();
+                is_complete &= module.error.is_none();
             }
         }
 
@@ -116,11 +101,11 @@ impl Resolution {
 }
 
 /// Returns the possible folders of a package that Deno installs. Only recent versions report the folder.
-fn managed_folders(package: &Json, npm_cache: &Path, dir: Option<&Path>) -> Vec<PathBuf> {
-    if let Some(path) = package["localPath"].as_str() {
+fn managed_folders(package: &NpmPackage, npm_cache: &Path, dir: Option<&Path>) -> Vec<PathBuf> {
+    if let Some(path) = &package.local_path {
         return vec![path.into()];
     }
-    let (Some(name), Some(version)) = (package["name"].as_str(), package["version"].as_str()) else {
+    let (Some(name), Some(version)) = (&package.name, &package.version) else {
         return Vec::new();
     };
 
@@ -139,8 +124,4 @@ pub(super) fn is_installed(dir: &Path) -> bool {
         [name, parent, ..] => parent == "node_modules" && !name.starts_with(['@', '.']),
         _ => false,
     }
-}
-
-fn elements(list: &Json) -> impl Iterator<Item = &Json> {
-    list.as_array().into_iter().flatten()
 }

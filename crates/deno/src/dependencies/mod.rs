@@ -26,7 +26,7 @@ use tokio::time::timeout;
 pub use self::grants::DependencyGrants;
 use crate::certificates::share_trust;
 use crate::command::{ConfigurationFile, Location};
-use crate::imports::ScriptImports;
+use crate::imports::{ModuleGraph, ScriptImports};
 use crate::install::cache_folder;
 use crate::release::deno_dir;
 
@@ -172,7 +172,7 @@ impl DependencyQuery<'_> {
         flags
     }
 
-    async fn module_graph(&self, dir: Option<&Path>, lock: Option<&Path>, flags: &[&str]) -> io::Result<graph::Graph> {
+    async fn module_graph(&self, dir: Option<&Path>, lock: Option<&Path>, flags: &[&str]) -> io::Result<ModuleGraph> {
         let scratch = tempfile::tempdir()?;
         let configuration = match (self.configuration, dir) {
             (ConfigurationFile::Discovered, None) => &ConfigurationFile::Off,

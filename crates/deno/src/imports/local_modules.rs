@@ -5,40 +5,14 @@ use std::path::Path;
 use std::process::Stdio;
 
 use reqwest::Url;
-use serde::Deserialize;
 use tokio::process::Command;
 
+use super::{Module, ModuleGraph};
 use crate::command::ConfigurationFile;
 use crate::library::VENDOR_DIR;
 
 /// Keeps `deno info` from downloading dependencies and from writing to the project.
 const OFFLINE_FLAGS: [&str; 4] = ["--no-remote", "--no-npm", "--no-lock", "--node-modules-dir=none"];
-
-/// The relevant fields of `deno info --json`.
-#[derive(Deserialize)]
-struct Graph {
-    roots: Vec<String>,
-    modules: Vec<Module>,
-}
-
-#[derive(Deserialize)]
-struct Module {
-    specifier: String,
-    #[serde(default)]
-    dependencies: Vec<Dependency>,
-}
-
-#[derive(Deserialize)]
-struct Dependency {
-    /// Missing for a type-only import.
-    code: Option<Target>,
-}
-
-#[derive(Deserialize)]
-struct Target {
-    /// Missing if the import cannot be resolved.
-    specifier: Option<String>,
-}
 
 /// Returns the local modules whose code `script` imports, directly or transitively, as URLs relative to the script.
 /// Omits the script library and installed packages.
@@ -53,7 +27,7 @@ pub async fn local_modules(deno: &Path, script: &Path, configuration: &Configura
     command.current_dir(script.parent()?).stdin(Stdio::null()).kill_on_drop(true);
 
     let output = command.output().await.ok()?;
-    let graph: Graph = serde_json::from_slice(&output.stdout).ok()?;
+    let graph: ModuleGraph = serde_json::from_slice(&output.stdout).ok()?;
 
     let root = graph.roots.first()?;
     let base = Url::parse(root).ok()?;
@@ -61,7 +35,7 @@ pub async fn local_modules(deno: &Path, script: &Path, configuration: &Configura
     Some(modules.filter_map(|module| super::relative_url(&base, &Url::parse(module).ok()?)).collect())
 }
 
-impl Graph {
+impl ModuleGraph {
     /// Returns `root` and the project's own modules that run with it.
     fn reachable_from<'g>(&'g self, root: &'g str) -> BTreeSet<&'g str> {
         let modules: HashMap<&str, &Module> =
@@ -70,8 +44,7 @@ impl Graph {
         let mut seen = BTreeSet::from([root]);
         let mut pending = vec![root];
         while let Some(specifier) = pending.pop() {
-            let dependencies = modules.get(specifier).into_iter().flat_map(|module| &module.dependencies);
-            for target in dependencies.filter_map(|dependency| dependency.code.as_ref()?.specifier.as_deref()) {
+            for target in modules.get(specifier).into_iter().flat_map(|module| module.code_imports()) {
                 if is_own_module(target) && seen.insert(target) {
                     pending.push(target);
                 }

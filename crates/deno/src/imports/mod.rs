@@ -10,6 +10,7 @@ mod import_map;
 pub mod library_copy;
 mod local_modules;
 mod lock_file;
+mod module_graph;
 mod node_modules;
 mod profile;
 mod project;
@@ -29,14 +30,16 @@ pub use self::import_map::relative_url;
 use self::import_map::{ImportMap, absolute_specifier};
 pub use self::local_modules::local_modules;
 pub use self::lock_file::preserve_lock_files;
+pub use self::module_graph::{Module, ModuleGraph, NpmPackage};
 pub(crate) use self::profile::ImportProfile;
 pub use self::project::Project;
 pub use self::relocate::{ModuleRelocator, ResolvedImport};
+use denobridge_core::hinted::Hinted;
+use denobridge_process::files::write_if_changed;
+
 use self::scan::ImportScan;
 use super::command::{self, ConfigurationFile, Location, Permissions, RunMode};
 use super::library::{self, EXPORTS, PACKAGE_NAME};
-use denobridge_core::hinted::Hinted;
-use denobridge_process::files::write_if_changed;
 
 /// The version suffixes of the library's `jsr:` specifier that are always added to the import map. They let a module
 /// import the library even if its imports cannot be scanned.

@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use denobridge_hosts::terraform_module;
 use denobridge_process::files::{relative, without_dots};
 use denobridge_process::user_file;
 use hcl_edit::expr::Expression;
@@ -127,7 +128,7 @@ pub(crate) struct ProviderRequirement {
 impl Configuration {
     /// Reads the module in `root`, which need not exist. Remote modules that are not installed are skipped.
     pub(crate) fn read(root: &Path, flavor: Flavor) -> Result<Self> {
-        let installed = installed_modules(root);
+        let installed = terraform_module::installed(root, &data_dir(root));
 
         let mut configuration = Self::default();
         let mut pending = vec![(ModulePath::default(), root.to_owned())];
@@ -314,21 +315,6 @@ impl Configuration {
     }
 }
 
-/// Returns the folders that `init` has installed modules into, by module key.
-fn installed_modules(root: &Path) -> HashMap<String, PathBuf> {
-    // The manifest does not exist before `init`, so treat an unreadable one as empty.
-    let manifest = std::fs::read(data_dir(root).join("modules/modules.json")).unwrap_or_default();
-    let manifest: Json = serde_json::from_slice(&manifest).unwrap_or_default();
-
-    iter_blocks(&manifest["Modules"])
-        .filter_map(|module| {
-            let key = module["Key"].as_str()?;
-            let dir = module["Dir"].as_str()?;
-            Some((key.to_owned(), root.join(dir)))
-        })
-        .collect()
-}
-
 impl ModuleConfig {
     fn read(dir: &Path, root: &Path, flavor: Flavor) -> Result<Self> {
         let mut module = Self { dir: dir.to_owned(), ..Self::default() };
@@ -454,33 +440,7 @@ fn merge(target: &mut Json, body: &Json) {
 
 /// Returns the files that the tool loads, in the order in which it merges them.
 pub(crate) fn configuration_files(dir: &Path, flavor: Flavor) -> Vec<PathBuf> {
-    let Ok(entries) = std::fs::read_dir(dir) else { return Vec::new() };
-
-    let mut files = Vec::new();
-    for entry in entries.flatten() {
-        let Ok(name) = entry.file_name().into_string() else { continue };
-        if name.starts_with('.') {
-            continue;
-        }
-
-        let native = name.trim_end_matches(".json");
-        let Some((stem, extension)) = native.rsplit_once('.') else { continue };
-        let is_loaded = match (extension, flavor) {
-            ("tf", Flavor::Terraform) | ("tofu", Flavor::OpenTofu) => true,
-            // OpenTofu ignores a `.tf` file if a `.tofu` file has the same name.
-            ("tf", Flavor::OpenTofu) => !dir.join(format!("{stem}.tofu{}", &name[native.len()..])).exists(),
-            _ => false,
-        };
-
-        if is_loaded && entry.path().is_file() {
-            let is_override = stem == "override" || stem.ends_with("_override");
-            files.push((is_override, entry.path()));
-        }
-    }
-
-    // Sort by name, with the override files last.
-    files.sort();
-    files.into_iter().map(|(_, path)| path).collect()
+    terraform_module::files(dir, Some(flavor.tool())).into_iter().map(|file| file.path).collect()
 }
 
 #[cfg(test)]

@@ -37,11 +37,15 @@ pub enum Flavor {
 }
 
 impl Flavor {
-    pub(crate) fn program(self) -> &'static str {
+    fn tool(self) -> Tool {
         match self {
-            Self::Terraform => Tool::Terraform.executable_name(),
-            Self::OpenTofu => Tool::OpenTofu.executable_name(),
+            Self::Terraform => Tool::Terraform,
+            Self::OpenTofu => Tool::OpenTofu,
         }
+    }
+
+    pub(crate) fn program(self) -> &'static str {
+        self.tool().executable_name()
     }
 
     /// Returns the hostname of provider addresses that specify none.

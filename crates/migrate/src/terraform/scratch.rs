@@ -105,7 +105,7 @@ fn copy_data_dir(real: &Path, scratch: &Path) -> io::Result<()> {
     std::fs::create_dir_all(scratch.join("modules"))?;
 
     // The manifest points to the installed modules, so the modules themselves need not be copied.
-    let manifest = Path::new("modules/modules.json");
+    let manifest = denobridge_hosts::terraform_module::MANIFEST;
     if real.join(manifest).exists() {
         std::fs::copy(real.join(manifest), scratch.join(manifest))?;
     }

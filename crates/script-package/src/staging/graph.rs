@@ -1,190 +1,59 @@
 //! The module graph of scripts, as `deno info` reports it.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use denobridge_deno::certificates::share_trust;
-use denobridge_deno::imports::{Project, ResolvedImport};
+pub(super) use denobridge_deno::imports::ModuleGraph;
 use reqwest::Url;
-use serde::Deserialize;
 use tempfile::NamedTempFile;
 use tokio::process::Command;
 
 use super::lock::without_peers;
 use super::{StagingError, failed_to};
 
-/// The relevant fields of `deno info --json`.
-#[derive(Deserialize)]
-pub(crate) struct ModuleGraph {
-    #[serde(default)]
-    roots: Vec<String>,
-    #[serde(default)]
-    pub modules: Vec<Module>,
-    #[serde(default)]
-    pub redirects: BTreeMap<String, String>,
-    /// The `NAME@VERSION` of JSR packages, by requirement.
-    #[serde(default)]
-    pub packages: BTreeMap<String, String>,
-    /// The npm packages that Deno manages, by their key in the lock file.
-    #[serde(default, rename = "npmPackages")]
-    npm_packages: BTreeMap<String, NpmPackage>,
-}
+/// Runs the `deno info` command `info` once for all scripts. One run per script would be dominated by startup time.
+pub(crate) async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<ModuleGraph, StagingError> {
+    const TASK: &str = "resolve the scripts' imports with `deno info`";
 
-#[derive(Deserialize)]
-struct NpmPackage {
-    #[serde(default)]
-    dependencies: Vec<String>,
-}
+    let entry_point = EntryPoint::write(scripts)?;
+    let json = capture_stdout(info.arg("--json").arg(entry_point.specifier())).await.map_err(failed_to(TASK))?;
 
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct Module {
-    /// `external` for a file in `node_modules`, and for a file that is imported as text or bytes.
-    #[serde(default)]
-    kind: String,
-    pub specifier: String,
-    /// The package's key in the lock file.
-    pub npm_package: Option<String>,
-    error: Option<String>,
-    #[serde(default)]
-    dependencies: Vec<Dependency>,
-}
+    let mut graph: ModuleGraph = serde_json::from_slice(&json).map_err(failed_to(TASK))?;
 
-/// A code or type-only import.
-#[derive(Deserialize)]
-struct Dependency {
-    specifier: String,
-    code: Option<ResolvedSpecifier>,
-    r#type: Option<ResolvedSpecifier>,
-}
+    // Remove the temporary entry point, which is the graph's only root.
+    graph.modules.retain(|module| !graph.roots.contains(&module.specifier));
 
-#[derive(Deserialize)]
-struct ResolvedSpecifier {
-    /// Missing if the import cannot be resolved.
-    specifier: Option<String>,
-}
-
-impl Module {
-    fn is_in_node_modules(&self) -> bool {
-        self.kind == "external" && self.specifier.contains("/node_modules/")
-    }
-}
-
-impl Dependency {
-    /// Returns the imported code, followed by the imported types.
-    fn targets(&self) -> impl Iterator<Item = &str> {
-        [&self.code, &self.r#type].into_iter().flatten().filter_map(|resolved| resolved.specifier.as_deref())
-    }
-}
-
-impl ModuleGraph {
-    /// Runs the `deno info` command `info` once for all scripts. One run per script would be dominated by startup time.
-    pub(crate) async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, StagingError> {
-        const TASK: &str = "resolve the scripts' imports with `deno info`";
-
-        let entry_point = EntryPoint::write(scripts)?;
-        let json = capture_stdout(info.arg("--json").arg(entry_point.specifier())).await.map_err(failed_to(TASK))?;
-
-        let mut graph: Self = serde_json::from_slice(&json).map_err(failed_to(TASK))?;
-
-        // Remove the temporary entry point, which is the graph's only root.
-        graph.modules.retain(|module| !graph.roots.contains(&module.specifier));
-
-        // `deno info` reports unresolved modules inside the graph. Name a script that imports the first one.
-        for module in &graph.modules {
-            if let Some(reason) = module.error.clone() {
-                let script = match scripts.iter().find(|script| graph.depends_on(script, &module.specifier)) {
-                    Some(importer) => importer.display().to_string(),
-                    None => "a script".to_owned(),
-                };
-                return Err(StagingError::MissingModule { script, module: module.specifier.clone(), reason });
-            }
+    // `deno info` reports unresolved modules inside the graph. Name a script that imports the first one.
+    for module in &graph.modules {
+        if let Some(reason) = module.error.clone() {
+            let script = match scripts.iter().find(|script| graph.depends_on(script, &module.specifier)) {
+                Some(importer) => importer.display().to_string(),
+                None => "a script".to_owned(),
+            };
+            return Err(StagingError::MissingModule { script, module: module.specifier.clone(), reason });
         }
-
-        Ok(graph)
     }
 
-    /// Returns the local modules, except those of packages in `node_modules`.
-    pub(crate) fn local_files(&self) -> impl Iterator<Item = PathBuf> {
-        self.modules
-            .iter()
-            .filter(|module| !module.is_in_node_modules())
-            .filter_map(|module| Url::parse(&module.specifier).ok())
-            .filter(|url| url.scheme() == "file")
-            .filter_map(|url| url.to_file_path().ok())
+    Ok(graph)
+}
+
+/// Returns the keys of the npm packages that modules import directly.
+pub(super) fn npm_roots(graph: &ModuleGraph) -> BTreeSet<&str> {
+    let keys: BTreeSet<&str> = graph.modules.iter().filter_map(|module| module.npm_package.as_deref()).collect();
+    if !keys.is_empty() {
+        return keys;
     }
 
-    /// Returns the keys of the npm packages that modules import directly.
-    pub(super) fn npm_roots(&self) -> BTreeSet<&str> {
-        let keys: BTreeSet<&str> = self.modules.iter().filter_map(|module| module.npm_package.as_deref()).collect();
-        if !keys.is_empty() {
-            return keys;
-        }
-
-        // Older versions of Deno list an import only as a redirect to `npm:/NAME@VERSION[/SUBPATH]`.
-        let is_imported = |key: &&str| {
-            let prefix = format!("npm:/{}", without_peers(key));
-            let mut subpaths = self.redirects.values().filter_map(|target| target.strip_prefix(&prefix));
-            subpaths.any(|subpath| subpath.is_empty() || subpath.starts_with('/'))
-        };
-        self.npm_packages.keys().map(String::as_str).filter(is_imported).collect()
-    }
-
-    /// Returns the keys of an npm package's dependencies.
-    pub(super) fn npm_dependencies(&self, key: &str) -> &[String] {
-        self.npm_packages.get(key).map_or(&[], |package| &package.dependencies)
-    }
-
-    /// Returns every import that Deno resolved with the configuration of `project`.
-    pub(crate) fn imports<'a>(&'a self, project: &'a Project) -> Vec<ResolvedImport<'a>> {
-        let installed: BTreeSet<&str> = self
-            .modules
-            .iter()
-            .filter(|module| module.is_in_node_modules())
-            .map(|module| module.specifier.as_str())
-            .collect();
-
-        let mut imports = Vec::new();
-        for module in &self.modules {
-            for dependency in &module.dependencies {
-                let Some(target) = dependency.targets().next() else { continue };
-                imports.push(ResolvedImport {
-                    project,
-                    module: &module.specifier,
-                    specifier: &dependency.specifier,
-                    target,
-                    is_installed: installed.contains(target),
-                });
-            }
-        }
-
-        imports
-    }
-
-    /// Returns `true` if `script` imports `module`, directly or transitively.
-    fn depends_on(&self, script: &Path, module: &str) -> bool {
-        let Ok(script) = Url::from_file_path(script) else { return false };
-        let modules: HashMap<&str, &Module> =
-            self.modules.iter().map(|module| (module.specifier.as_str(), module)).collect();
-
-        let mut seen = BTreeSet::new();
-        let mut pending = vec![script.as_str()];
-        while let Some(specifier) = pending.pop() {
-            if specifier == module {
-                return true;
-            }
-
-            if let Some(importer) = modules.get(specifier)
-                && seen.insert(specifier)
-            {
-                pending.extend(importer.dependencies.iter().flat_map(Dependency::targets));
-            }
-        }
-
-        false
-    }
+    // Older versions of Deno list an import only as a redirect to `npm:/NAME@VERSION[/SUBPATH]`.
+    let is_imported = |key: &&str| {
+        let prefix = format!("npm:/{}", without_peers(key));
+        let mut subpaths = graph.redirects.values().filter_map(|target| target.strip_prefix(&prefix));
+        subpaths.any(|subpath| subpath.is_empty() || subpath.starts_with('/'))
+    };
+    graph.npm_packages.keys().map(String::as_str).filter(is_imported).collect()
 }
 
 /// Returns a Deno subcommand that runs in `dir`, from which Deno discovers its configuration.
@@ -263,10 +132,7 @@ mod tests {
     /// What two scripts of the package `infra` load.
     async fn loaded_modules(path: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, StagingError> {
         let scripts = scripts.map(|script| path.join(script));
-        Ok(ModuleGraph::resolve(deno_command(deno, "info", &path.join("infra")), &scripts)
-            .await?
-            .local_files()
-            .collect())
+        Ok(resolve(deno_command(deno, "info", &path.join("infra")), &scripts).await?.local_files().collect())
     }
 
     #[needs(deno)]

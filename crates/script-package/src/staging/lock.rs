@@ -8,7 +8,7 @@ use denobridge_process::user_file;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
-use super::graph::ModuleGraph;
+use super::graph::{ModuleGraph, npm_roots};
 
 /// The lock file format that every supported Deno reads.
 const PORTABLE_VERSION: &str = "4";
@@ -106,7 +106,7 @@ impl Lockfile {
     /// Removes the entries that `graph` does not need. Deno downloads every locked npm package, even an unused test tool.
     pub(crate) fn prune(&mut self, graph: &ModuleGraph) {
         // Collect the npm packages that the modules depend on, directly or transitively.
-        let mut pending: Vec<&str> = graph.npm_roots().into_iter().collect();
+        let mut pending: Vec<&str> = npm_roots(graph).into_iter().collect();
         let mut used = BTreeSet::new();
         while let Some(id) = pending.pop() {
             if used.insert(id.to_owned()) {

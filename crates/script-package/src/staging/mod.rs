@@ -187,7 +187,7 @@ impl StagingDir {
             }
 
             info.args(self.import_flag()).args(imports.flags().map_err(failed_to("resolve the scripts' imports"))?);
-            graphs.push((imports, ModuleGraph::resolve(info, &scripts).await?));
+            graphs.push((imports, graph::resolve(info, &scripts).await?));
         }
         Ok(graphs)
     }
@@ -251,7 +251,7 @@ impl StagingDir {
 
     /// Updates the lock file to hold exactly the dependencies of the staged scripts.
     async fn lock_imports(&self) -> Result<ModuleGraph, StagingError> {
-        let graph = ModuleGraph::resolve(self.deno_command("info"), &self.script_paths()).await?;
+        let graph = graph::resolve(self.deno_command("info"), &self.script_paths()).await?;
         let mut lock = self.read_lock()?;
         lock.prune(&graph);
         self.write(LOCK_FILE, lock.to_json())?;

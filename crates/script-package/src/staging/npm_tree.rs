@@ -9,7 +9,7 @@ use denobridge_deno::imports::ScriptImports;
 use denobridge_process::user_file;
 use serde_json::Value as Json;
 
-use super::graph::ModuleGraph;
+use super::graph::{ModuleGraph, npm_roots};
 use super::lock::{package_name, without_peers};
 
 const NODE_MODULES: &str = "node_modules";
@@ -51,7 +51,7 @@ impl NpmTree {
                 let root = import.installed_dir().and_then(|dir| tree.add_installed(&dir));
                 tree.roots.extend(root);
             }
-            for key in graph.npm_roots() {
+            for key in npm_roots(graph) {
                 let root = tree.add_cached(index, graph, key);
                 tree.roots.insert(root);
             }

@@ -10,7 +10,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_deno::release::{CONFIG_FILE, LOCK_FILE};
 use serde_json::json;
 
-use super::graph::{EntryPoint, ModuleGraph, capture_stdout, deno_command};
+use super::graph::{EntryPoint, ModuleGraph, capture_stdout, deno_command, npm_roots};
 use super::lock::{Lockfile, package_name, without_peers};
 use super::npm_tree::{NpmTree, Origin};
 use super::{NPMRC, StagingDir, StagingError, copy_file, failed_to, write};
@@ -92,7 +92,7 @@ impl StagingDir {
 
 /// Describes each package of `tree` for which a release with `graph` and `lock` runs another one.
 pub(super) fn find_differences(tree: &NpmTree, graph: &ModuleGraph, lock: &Lockfile) -> Vec<String> {
-    let roots = graph.npm_roots();
+    let roots = npm_roots(graph);
 
     // Each entry holds the importer, the project's package, and the key of the release's package.
     let mut pending = Vec::new();

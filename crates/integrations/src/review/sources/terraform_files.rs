@@ -1,8 +1,9 @@
 //! Lists the blocks of a Terraform or OpenTofu module, in native and JSON syntax.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
+use denobridge_hosts::terraform_module;
+use denobridge_hosts::tool::Tool;
 use denobridge_process::user_file;
 use hcl_edit::Span as _;
 use jsonc_parser::ast::Value as Ast;
@@ -24,34 +25,23 @@ pub(super) struct Declaration {
 
 /// Returns the blocks of the files that `dialect` loads from `dir`, in order. Skips files that cannot be parsed.
 pub(super) fn read_module(dir: &Path, dialect: Dialect) -> Vec<Declaration> {
-    let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
-    let names: BTreeSet<String> = entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
+    let tool = match dialect {
+        Dialect::Terraform => Some(Tool::Terraform),
+        Dialect::OpenTofu => Some(Tool::OpenTofu),
+        Dialect::Unknown => None,
+    };
 
     let mut declarations = Vec::new();
-    for name in names.iter().filter(|name| !name.starts_with('.')) {
-        let (base, syntax) = name.split_at(name.strip_suffix(".json").unwrap_or(name).len());
-        let Some((stem, extension)) = base.rsplit_once('.') else { continue };
-
-        // Terraform ignores `a.tofu`, and OpenTofu loads it in place of `a.tf`.
-        let is_loaded = match extension {
-            "tf" => dialect != Dialect::OpenTofu || !names.contains(&format!("{stem}.tofu{syntax}")),
-            "tofu" => dialect != Dialect::Terraform,
-            _ => false,
-        };
-        if !is_loaded {
-            continue;
-        }
-
-        let path = dir.join(name);
+    for terraform_module::ModuleFile { path, is_json, is_override } in terraform_module::files(dir, tool) {
         let Ok(text) = user_file::read_text(&path) else { continue };
 
         let mut file = ModuleFile {
             path: &path,
             line_breaks: text.match_indices('\n').map(|(offset, _)| offset).collect(),
-            is_override: stem == "override" || stem.ends_with("_override"),
+            is_override,
             declarations: &mut declarations,
         };
-        if syntax.is_empty() { file.read_native(&text) } else { file.read_json(&text) }
+        if is_json { file.read_json(&text) } else { file.read_native(&text) }
     }
 
     declarations

@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
+use denobridge_hosts::terraform_module::{self, FileName, ModuleFile};
 use denobridge_hosts::terraform_syntax::{self, Content, Item};
 use denobridge_process::user_file;
 use hcl_edit::Ident;
@@ -53,35 +54,28 @@ impl Sources {
 
     /// Reads a root module, and the modules that `init` has listed in `data_dir`.
     pub(in crate::saved_plan) fn from_directory(root: &Path, data_dir: &Path) -> Self {
-        let manifest = std::fs::read(data_dir.join("modules/modules.json")).unwrap_or_default();
-        let manifest: Json = serde_json::from_slice(&manifest).unwrap_or_default();
-
-        let mut directories = HashMap::from([("", ".")]);
-        for module in manifest["Modules"].as_array().into_iter().flatten() {
-            directories.extend(module["Key"].as_str().zip(module["Dir"].as_str()));
-        }
+        let mut directories = terraform_module::installed(root, data_dir);
+        directories.insert(String::new(), root.to_owned());
 
         let mut sources = Self::default();
         for (module, dir) in directories {
-            for entry in std::fs::read_dir(root.join(dir)).into_iter().flatten().flatten() {
-                sources.add(module, &entry.file_name().to_string_lossy(), || user_file::read_text(entry.path()).ok());
+            for ModuleFile { path, .. } in terraform_module::files(&dir, None) {
+                let name = path.file_name().unwrap_or_default().to_string_lossy();
+                sources.add(&module, &name, || user_file::read_text(&path).ok());
             }
         }
         sources
     }
 
     pub(in crate::saved_plan) fn add(&mut self, module: &str, name: &str, read: impl FnOnce() -> Option<String>) {
-        let has_suffix = |suffixes: [&str; 2]| suffixes.iter().any(|suffix| name.ends_with(suffix));
-        let body = if name.starts_with('.') {
-            return;
-        } else if has_suffix([".tf", ".tofu"]) {
-            read().and_then(|text| convert_body(terraform_syntax::parse(&text).ok()?))
-        } else if has_suffix([".tf.json", ".tofu.json"]) {
+        let Some(name) = FileName::parse(name) else { return };
+
+        let body = if name.is_json {
             let file: Json = read().and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
             self.moves.extend(json_moves(module, &file["moved"]));
             None
         } else {
-            return;
+            read().and_then(|text| convert_body(terraform_syntax::parse(&text).ok()?))
         };
 
         let moved = body.iter().flat_map(|body| body.get_blocks("moved"));

@@ -1,5 +1,6 @@
 //! Queries on a script's JSON Schema.
 
+use denobridge_script_provider::package::resolve_ref;
 use serde_json::Value as Json;
 
 /// How many references and unions to follow. Schemas can be recursive.
@@ -14,10 +15,7 @@ fn alternatives_within<'s>(root: &'s Json, schema: &'s Json, depth: usize) -> Ve
     let Some(depth) = depth.checked_sub(1) else { return Vec::new() };
 
     let mut schemas = vec![schema];
-    if let Some(reference) = schema["$ref"].as_str()
-        && let Some(pointer) = reference.strip_prefix('#')
-        && let Some(definition) = root.pointer(pointer)
-    {
+    if let Some(definition) = resolve_ref(root, &schema["$ref"]) {
         schemas.extend(alternatives_within(root, definition, depth));
     }
 

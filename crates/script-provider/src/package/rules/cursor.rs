@@ -14,18 +14,9 @@ const UNION_KEYWORDS: [&str; 2] = ["anyOf", "oneOf"];
 const MAX_ALTERNATIVES: usize = 1024;
 
 /// Returns the subschema of `root` that the value of a `$ref` points to. `None` for an external or unknown target.
-pub(in crate::package) fn resolve_ref<'s>(root: &'s Json, reference: &Json) -> Option<&'s Json> {
-    let pointer = local_pointer(reference)?;
+pub fn resolve_ref<'s>(root: &'s Json, reference: &Json) -> Option<&'s Json> {
+    let pointer = reference.as_str()?.strip_prefix('#')?;
     root.pointer(&percent_encoding::percent_decode_str(pointer).decode_utf8_lossy())
-}
-
-/// Returns the subschema of `root` that the value of a `$ref` points to, without decoding escapes such as `%20`.
-pub(in crate::package) fn resolve_undecoded_ref<'s>(root: &'s Json, reference: &Json) -> Option<&'s Json> {
-    root.pointer(local_pointer(reference)?)
-}
-
-fn local_pointer(reference: &Json) -> Option<&str> {
-    reference.as_str()?.strip_prefix('#')
 }
 
 /// A subschema and the document that its references point into.

@@ -33,7 +33,7 @@ mod validators;
 
 pub(super) use candidates::{DeclaredFields, EXTRA_FIELD_KEYWORDS};
 pub(super) use compare::Comparator;
-pub(super) use cursor::{resolve_ref, resolve_undecoded_ref};
+pub use cursor::resolve_ref;
 pub(super) use defaults::{
     find_unrecorded_defaults, with_generated_defaults, with_nested_defaults, with_preserved_values,
     with_readable_nested_defaults, with_static_defaults, with_valid_nulls,

@@ -4,7 +4,7 @@ use jsonschema::ValidationError;
 use jsonschema::error::{TypeKind, ValidationErrorKind as Kind};
 use serde_json::Value as Json;
 
-use crate::package::rules::resolve_undecoded_ref;
+use crate::package::rules::resolve_ref;
 
 /// Describes a violation, as text that follows the property name. `schema` is the root document. The field names of a
 /// `sensitive` value are omitted.
@@ -140,7 +140,7 @@ fn describe_alternatives(error: &ValidationError<'_>, schema: &Json) -> String {
 fn describe_schema(branch: &Json, schema: &Json) -> String {
     // Follow at most one reference, so that a cycle cannot cause infinite recursion.
     if branch["$ref"].is_string() {
-        return match resolve_undecoded_ref(schema, &branch["$ref"]) {
+        return match resolve_ref(schema, &branch["$ref"]) {
             Some(target) if target.get("$ref").is_none() => describe_schema(target, schema),
             _ => String::new(),
         };

@@ -3,7 +3,7 @@ use serde_json::json;
 
 use super::*;
 use crate::generic::{GenericOptions, Runtime};
-use crate::package::folder::Manifest;
+use crate::package::manifest::Manifest;
 use crate::package::provider;
 use crate::package::sdk::package_options;
 use denobridge_core::provider::schema_of;

@@ -255,17 +255,13 @@ Deno.test("a response is decoded in its declared charset", async () => {
   const responses = [
     encoded(LATIN_1, '"ISO-8859-1"'),
     encoded(utf16, "utf-16le"),
+    encoded(json, "iso-8859-1"),
     encoded(json, "unheard-of"),
   ];
   for (const response of responses) {
     await using server = sequence(response);
     deepEqual((await thing(server).read("1")).props, { name: "Zoë" });
   }
-});
-
-Deno.test("the declared charset wins over valid UTF-8", async () => {
-  await using server = sequence(encoded('{"name":"Zoë"}', "iso-8859-1"));
-  deepEqual((await thing(server).read("1")).props, { name: "ZoÃ«" });
 });
 
 Deno.test("invalid text is reported, and blocks no destroy", async () => {

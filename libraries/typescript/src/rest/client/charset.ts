@@ -17,24 +17,41 @@ export interface DecodedText {
 
 /** Decodes a body in the charset that its headers declare, or else as UTF-8. */
 export function decodeText(bytes: Uint8Array, headers: Headers): DecodedText {
-  const decoder = createDecoder(headers);
+  const charset = getCharset(headers);
+
+  // ISO-8859-1 was HTTP's default, so frameworks also attach it to UTF-8.
+  const candidates = charset === "windows-1252"
+    ? ["utf-8", charset]
+    : [charset];
+
+  for (const candidate of candidates) {
+    const text = tryDecode(bytes, candidate);
+    if (text !== undefined) return { text };
+  }
+
+  const text = new TextDecoder(charset).decode(bytes);
+  return { text, violatedCharset: charset.toUpperCase() };
+}
+
+/**
+ * Returns the standard name of the declared charset, which is `windows-1252`
+ * for ISO-8859-1 and ASCII. A missing or unknown charset counts as UTF-8.
+ */
+function getCharset(headers: Headers): string {
+  const match = CHARSET.exec(headers.get("content-type") ?? "");
 
   try {
-    return { text: decoder.decode(bytes) };
+    return new TextDecoder(match?.[1]).encoding;
   } catch {
-    // An error response still needs its reason, and a delete its confirmation.
-    const text = new TextDecoder(decoder.encoding).decode(bytes);
-    return { text, violatedCharset: decoder.encoding.toUpperCase() };
+    return "utf-8";
   }
 }
 
-function createDecoder(headers: Headers): TextDecoder {
-  const charset = CHARSET.exec(headers.get("content-type") ?? "")?.[1];
-
+/** Decodes bytes, or returns `undefined` if they are invalid in `charset`. */
+function tryDecode(bytes: Uint8Array, charset: string): string | undefined {
   try {
-    return new TextDecoder(charset, { fatal: true });
+    return new TextDecoder(charset, { fatal: true }).decode(bytes);
   } catch {
-    // Servers also declare UTF-8 under unknown names, such as `utf8mb4`.
-    return new TextDecoder("utf-8", { fatal: true });
+    return undefined;
   }
 }

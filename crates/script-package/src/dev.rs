@@ -207,7 +207,7 @@ mod tests {
 
     #[test]
     fn reads_sidecar_of_version_0_2() {
-        let dir = Path::new("src/script_package/testdata/dev-0.2.0");
+        let dir = Path::new("src/testdata/dev-0.2.0");
         let package = DevPackage::from_dir(dir, "infra").unwrap().unwrap();
         assert_eq!(package.locate(dir).unwrap().source, Path::new("/project/infra"));
     }

@@ -1,11 +1,8 @@
-//! Fuzzes the scanner for Terraform configurations. The scanner is private, so this target includes its source.
+//! Fuzzes the scanner for Terraform configurations.
 #![no_main]
 
-#[path = "../../migrate/src/terraform/syntax/scanner.rs"]
-mod scanner;
-
 libfuzzer_sys::fuzz_target!(|text: &str| {
-    if let Err(line) = scanner::parse(text) {
-        assert!((1..=text.split('\n').count()).contains(&line));
+    if let Err(message) = denobridge_hosts::terraform_syntax::parse(text) {
+        assert!(message.contains("line "));
     }
 });

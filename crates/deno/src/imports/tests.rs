@@ -65,9 +65,12 @@ fn resolves_sdk_with_any_line_ending() {
 
 #[test]
 fn resolves_sdk_in_utf16_script() {
-    // ASCII text with a zero byte after each character is UTF-16.
-    let script: String = "import '@denobridge/script-sdk';".chars().flat_map(|character| [character, '\0']).collect();
-    assert!(!import_flags(&[(SCRIPT_PATH, &script)]).unwrap().is_empty());
+    let (dir, script) = create_project(&[(SCRIPT_PATH, "")]);
+    let source: Vec<u8> =
+        "\u{feff}import '@denobridge/script-sdk';".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    std::fs::write(dir.path().join(SCRIPT_PATH), source).unwrap();
+
+    assert!(!ScriptImports::for_script(&ConfigurationFile::Discovered, &script).flags().unwrap().is_empty());
 }
 
 #[needs(deno)]

@@ -357,7 +357,11 @@ impl Decoder<'_> {
             },
             Ok(timeout) if timeout <= MAXIMUM_TIMEOUT => return Some(timeout),
             Ok(_) => ConfigurationErrorKind::LongTimeout { integration },
-            Err(error) => ConfigurationErrorKind::BadDuration { integration, text, reason: error.to_string() },
+            Err(error) => ConfigurationErrorKind::BadDuration {
+                integration,
+                text,
+                reason: format!("{error}; write a duration such as \"2s\" or \"1m30s\""),
+            },
         };
 
         self.errors.add(entry.line, error);

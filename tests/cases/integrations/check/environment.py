@@ -2,7 +2,7 @@
 import os
 import sys
 
-sys.path.insert(0, os.environ["SANDBOX"] + "/clients/python")
+sys.path.insert(0, os.environ["SANDBOX"] + "/libraries/python")
 
 from denobridge_integration import Integration, passed
 

@@ -5,7 +5,7 @@ import os
 import sys
 import time
 
-sys.path.insert(0, os.environ["PROJECT"] + "/clients/python")
+sys.path.insert(0, os.environ["PROJECT"] + "/libraries/python")
 
 from denobridge_integration import Integration, fail, warn  # noqa: E402
 

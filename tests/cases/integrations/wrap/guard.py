@@ -4,7 +4,7 @@ import json
 import os
 import sys
 
-sys.path.insert(0, os.environ["PROJECT"] + "/clients/python")
+sys.path.insert(0, os.environ["PROJECT"] + "/libraries/python")
 
 from denobridge_integration import Integration, fail, warn  # noqa: E402
 

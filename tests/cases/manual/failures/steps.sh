@@ -22,7 +22,7 @@ resource "infra_note" "jobs" {
   text = "one"
 }
 END
-  printf one > jobs
+  printf one > "jobs"
 }
 
 manual_examples operations/failures.md

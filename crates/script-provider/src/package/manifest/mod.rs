@@ -307,7 +307,7 @@ mod tests {
     #[test]
     fn accepts_bom_comments_and_trailing_commas() {
         let dir = tempfile::tempdir().unwrap();
-        let text = "// Ours.\r\n{ \"name\": \"shop\", /* More to come. */ }";
+        let text = "\u{feff}// Ours.\r\n{ \"name\": \"shop\", /* More to come. */ }";
         for bytes in [text.as_bytes().to_vec(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
             std::fs::write(dir.path().join(MANIFEST), bytes).unwrap();
             assert_eq!(Manifest::of_folder(dir.path()).unwrap().name.as_deref(), Some("shop"));

@@ -135,6 +135,7 @@ def test_retry_keeps_its_removals(project, session):
     assert vault.call("GET", f"/v1/identity/group/id/{group}")["data"]["policies"] == ["reader"]
 
 
+@pytest.mark.slow
 @pytest.mark.warns("removed from `defaultTags`", "has outdated values")
 def test_former_default_tags_are_not_drift(project, session):
     pulumi = project("aws_cloudwatch_log_group")

@@ -16,6 +16,7 @@ mod profile;
 mod project;
 mod relocate;
 mod scan;
+mod specifiers;
 #[cfg(test)]
 mod tests;
 
@@ -34,6 +35,7 @@ pub use self::module_graph::{Module, ModuleGraph, NpmPackage};
 pub(crate) use self::profile::ImportProfile;
 pub use self::project::Project;
 pub use self::relocate::{ModuleRelocator, ResolvedImport};
+pub use self::specifiers::{Specifier, specifiers};
 use denobridge_core::hinted::Hinted;
 use denobridge_process::files::write_if_changed;
 

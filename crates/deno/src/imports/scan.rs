@@ -11,6 +11,7 @@ use reqwest::Url;
 use super::import_map::ImportMap;
 use super::library_copy;
 use super::project::Project;
+use super::specifiers::specifiers;
 use crate::command::Location;
 use crate::library;
 
@@ -146,17 +147,10 @@ fn is_comment_line(line: &str) -> bool {
     line.starts_with("/*") && line.split_once("*/").is_some_and(|(_, rest)| rest.trim().is_empty())
 }
 
-/// Returns the string literals that follow `from`, `import` or `import(`, or that refer to the script library.
+/// Returns the specifiers of the imports, and every string that names the script library, which a variable may hold.
 fn find_specifiers(code: &str) -> impl Iterator<Item = &str> {
-    code.match_indices(['"', '\'', '`']).filter_map(|(start, quote)| {
-        let (literal, _) = code[start + 1..].split_once(quote)?;
-        if literal.contains(['\n', '\r']) {
-            return None;
-        }
+    let is_library = |text: &&str| !text.contains(['\n', '\r']) && library::module_for_specifier(text).is_some();
+    let others = specifiers(code).map(|specifier| specifier.literal).filter(move |text| !is_library(text));
 
-        let preceding = code[..start].trim_end();
-        let is_import = ["from", "import", "import("].iter().any(|keyword| preceding.ends_with(keyword));
-        let is_specifier = is_import || library::module_for_specifier(literal).is_some();
-        is_specifier.then_some(literal)
-    })
+    code.split(['"', '\'', '`']).filter(is_library).chain(others)
 }

@@ -12,14 +12,13 @@ use std::time::SystemTime;
 
 use denobridge_deno::command::ConfigurationFile;
 use denobridge_deno::imports::library_copy::is_in_replaced_copy;
+use denobridge_deno::imports::{Specifier, specifiers};
 use denobridge_deno::library;
 use denobridge_process::files::without_dots;
 use denobridge_process::user_file;
 use reqwest::Url;
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
-
-use super::specifiers::{Specifier, specifiers};
 
 /// The maximum number of files in a module graph. A larger graph is unlikely to be a package, and is not cached.
 const MAX_FILES: usize = 5000;

@@ -12,7 +12,6 @@ mod failure;
 mod fingerprint;
 mod process;
 mod sources;
-mod specifiers;
 #[cfg(test)]
 mod tests;
 

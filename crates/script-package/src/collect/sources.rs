@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use denobridge_core::hinted::Hinted;
+use denobridge_deno::imports::specifiers;
 use denobridge_process::files::without_dots;
 use denobridge_process::user_file;
 use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 
 use super::fingerprint::{CODE_EXTENSIONS, has_extension, percent_decode};
-use super::specifiers::specifiers;
 
 /// The fields of a `NAME.fixes.json` file that the script library iterates over.
 #[derive(Deserialize)]

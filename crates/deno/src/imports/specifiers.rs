@@ -2,22 +2,24 @@
 //!
 //! The scan also finds an import that is inside a comment or a string.
 
-use memchr::{memchr2, memmem};
+use memchr::{memchr3, memmem};
 
 /// The words that can precede a specifier. `defer` and `source` end `import.defer` and `import.source`.
 const KEYWORDS: [&str; 5] = ["from", "import", "require", ".defer", ".source"];
 
 /// The string literal at the start of an import's specifier.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Specifier<'t> {
-    /// The text without a query or fragment.
-    pub(super) text: &'t str,
+pub struct Specifier<'t> {
+    /// The text between the quotes.
+    pub literal: &'t str,
+    /// The constant part of the text, without a query or fragment.
+    pub text: &'t str,
     /// Whether a template or a concatenation computes the rest of the specifier.
-    pub(super) is_prefix: bool,
+    pub is_prefix: bool,
 }
 
 /// Returns the specifiers that start with a string literal.
-pub(super) fn specifiers(source: &str) -> impl Iterator<Item = Specifier<'_>> {
+pub fn specifiers(source: &str) -> impl Iterator<Item = Specifier<'_>> {
     KEYWORDS.into_iter().flat_map(move |keyword| {
         memmem::find_iter(source.as_bytes(), keyword)
             .filter_map(move |start| specifier_after(keyword, &source[start + keyword.len()..]))
@@ -34,7 +36,13 @@ fn specifier_after<'t>(keyword: &str, source: &'t str) -> Option<Specifier<'t>> 
     }
 
     let quote = source.bytes().next().filter(|byte| b"\"'`".contains(byte))?;
-    let end = 1 + memchr2(quote, b'\n', &source.as_bytes()[1..])?;
+    let end = 1 + memchr3(quote, b'\n', b'\r', &source.as_bytes()[1..])?;
+
+    // Only a template can span lines. Another quote ends a string, such as "copied from ".
+    if quote != b'`' && source.as_bytes()[end] != quote {
+        return None;
+    }
+
     let literal = &source[1..end];
     let is_concatenated = is_call && !skip_trivia(&source[end + 1..]).starts_with([')', ',']);
 
@@ -45,8 +53,8 @@ fn specifier_after<'t>(keyword: &str, source: &'t str) -> Option<Specifier<'t>> 
 
     // A computed query or fragment leaves the path constant.
     Some(match constant.split_once(['?', '#']) {
-        Some((path, _)) => Specifier { text: path, is_prefix: false },
-        None => Specifier { text: constant, is_prefix: is_computed },
+        Some((path, _)) => Specifier { literal, text: path, is_prefix: false },
+        None => Specifier { literal, text: constant, is_prefix: is_computed },
     })
 }
 
@@ -82,13 +90,26 @@ mod tests {
             ("import(\n  `./parts/${name}.ts`\n)", "./parts/", true),
             ("import('./parts/' + name + '.ts')", "./parts/", true),
         ] {
-            assert_eq!(specifiers(source).collect::<Vec<_>>(), [Specifier { text, is_prefix }], "{source}");
+            let found: Vec<_> = specifiers(source).map(|found| (found.text, found.is_prefix)).collect();
+            assert_eq!(found, [(text, is_prefix)], "{source}");
         }
     }
 
     #[test]
+    fn keeps_the_literal_of_a_subpath_import() {
+        assert_eq!(specifiers("import '#lib/a.ts'").next().unwrap().literal, "#lib/a.ts");
+    }
+
+    #[test]
     fn ignores_other_strings() {
-        for source in ["get(`/${id}`)", "const path = './a.ts'", "Buffer.from(`../${id}`)", "import(name)", "from '"] {
+        for source in [
+            "get(`/${id}`)",
+            "const path = './a.ts'",
+            "Buffer.from(`../${id}`)",
+            "import(name)",
+            "from '",
+            "log('copied from ' + name);\n",
+        ] {
             assert_eq!(specifiers(source).next(), None, "{source}");
         }
     }

@@ -2,6 +2,7 @@
 //!
 //! A policy that adds up its changes would otherwise count them twice.
 
+use std::cell::LazyCell;
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -68,7 +69,8 @@ impl DecidedChecks {
         let key = CheckKey::new(call, integration, root, change);
 
         // Any other blind spot needs a second call, even if its value is still unknown then.
-        let is_unset = |path: &String| HiddenPaths::of_event(event).is_unset_argument(call.context.unset, path);
+        let hidden = LazyCell::new(|| HiddenPaths::of_event(event));
+        let is_unset = |path: &String| hidden.is_unset_argument(call.context.unset, path);
         if response.is_denial() || !response.blind_spots.iter().flatten().all(is_unset) {
             self.0.lock().remove(&key);
             return;

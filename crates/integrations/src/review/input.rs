@@ -155,7 +155,7 @@ impl PlanReader<'_> {
             }
         }
 
-        PlanCommand::for_file(PathBuf::new(), dir, path).add_former_addresses(&mut plan);
+        plan.read_former_addresses(dir);
         if self.engine.configuration().needs_unset_arguments() {
             for program in self.tools().into_iter().filter_map(|name| which::which(name).ok()) {
                 let command = PlanCommand::for_file(program, dir, path);

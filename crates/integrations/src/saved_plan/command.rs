@@ -201,13 +201,6 @@ impl PlanCommand {
         Ok(plan)
     }
 
-    /// Adds the former addresses that a JSON plan of a destroy lacks, from the source files of the root module.
-    pub(crate) fn add_former_addresses(&self, plan: &mut SavedPlan) {
-        if plan.only_deletes() {
-            plan.add_former_addresses(&self.read_sources());
-        }
-    }
-
     /// Finds the unset arguments of a JSON plan. Returns `false` if the program cannot read the root module's schemas.
     pub(crate) async fn find_unset_arguments(
         &self,

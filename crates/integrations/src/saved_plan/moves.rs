@@ -3,7 +3,10 @@
 //! Terraform applies `moved` blocks before it plans a destroy, and records none of them in that plan. A rule about a
 //! name would therefore miss an object whose rename is still pending.
 
+use std::path::Path;
 use std::sync::Arc;
+
+use denobridge_hosts::terraform_backend::data_dir;
 
 use super::unset::Sources;
 use super::{PreviousAddress, SavedPlan, without_instance_keys};
@@ -50,6 +53,14 @@ impl SavedPlan {
             let addresses = former_addresses(&change.address(), sources.moves());
             change.former = addresses.iter().map(|address| PreviousAddress::parse(address)).collect();
             change.previous = change.former.first().cloned();
+        }
+    }
+
+    /// Adds the former addresses that a JSON plan of a destroy lacks, from the source files of `root_module`.
+    pub(crate) fn read_former_addresses(&mut self, root_module: &Path) {
+        if self.only_deletes() {
+            let data_dir = data_dir(root_module, |name| std::env::var_os(name));
+            self.add_former_addresses(&Sources::from_directory(root_module, &data_dir));
         }
     }
 }

@@ -19,6 +19,17 @@ def test_secret_ids_are_not_printed(tools_for):
     assert "Hidden" not in tools.transcript
 
 
+def test_ids_file_with_any_line_ends(tools_for):
+    tools = tools_for("random_id")
+    importer = Importer(tools, "random")
+
+    tools.write("ids.txt", "# Sites\rrandom_id p-9hUg\r\nrandom_id q-9hUg\rrandom_id r-9hUg\n")
+    assert "3 to import" in importer.run("--ids=ids.txt")
+
+    tools.write("ids.txt", "# Sites\n")
+    assert "ids.txt lists no object" in importer.run("--ids=ids.txt", succeeds=False)
+
+
 def test_url_credentials_are_not_printed(tools_for):
     tools = tools_for()
     source = f"git::https://user:Hidden1Value@localhost:{free_port()}/scripts.git"

@@ -56,10 +56,10 @@ pub(super) fn to_properties(
 
 /// Reads lines of the form `TYPE ID` or `TYPE.NAME ID`. An ID that is a JSON object is an identity.
 pub(super) fn read_ids(file: &Path, converter: &Converter) -> Result<Vec<Candidate>> {
-    let text = user_file::read_text(file).map_err(Error::io("read", file))?;
+    let text = user_file::read_text(file).map_err(Error::io("read", file))?.replace("\r\n", "\n");
 
     let mut candidates = Vec::new();
-    for (index, line) in text.lines().map(str::trim).enumerate() {
+    for (index, line) in text.split(['\n', '\r']).map(str::trim).enumerate() {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }

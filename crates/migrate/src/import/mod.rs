@@ -53,7 +53,7 @@ use self::provider::Provider;
 use self::report::ImportReport;
 use crate::address::{Address, AddressStep, ModulePath};
 use crate::console::Console;
-use crate::{Flavor, Host, Options, Overrides, Result};
+use crate::{Error, Flavor, Host, Options, Overrides, Result};
 
 /// The settings of an import. All paths are absolute. `denobridge import --help` describes each field.
 #[derive(Clone, Debug, Default)]
@@ -205,6 +205,13 @@ async fn run(host: &dyn Host, options: &ImportOptions, console: &mut Console) ->
         Some(file) => arguments::read_ids(file, &converter)?,
         None => Vec::new(),
     };
+    if let Some(file) = &options.ids_file
+        && explicit.is_empty()
+        && options.types.is_empty()
+    {
+        let error = Error::new(format!("{} lists no object", file.display()));
+        return Err(error.hint("write a `TYPE ID` on each line, or omit --ids to search every type"));
+    }
     let searches = scan::plan_searches(&converter, options)?;
 
     let settings = project.settings(&converter, console).await?;

@@ -127,6 +127,10 @@ fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
                 let text = format!("has no default for `{path}`, which other variants lack; set the value explicitly");
                 notes.push(Note::new(Topic::OmittedDefault, path, text));
             }
+            if field.schema.has_mistyped_default() {
+                let text = format!("has no default for `{path}`, because the document's default has the wrong type");
+                notes.push(Note::new(Topic::MistypedDefault, path, text));
+            }
         });
     }
 

@@ -8,7 +8,32 @@ use crate::document::elements;
 /// The largest integer that JavaScript represents exactly.
 const MAX_SAFE_INTEGER: u64 = (1 << 53) - 1;
 
+/// Returns a whole number that JavaScript represents exactly. As in JSON Schema, `1.0` is one.
+fn safe_integer(value: &Json) -> Option<i64> {
+    let number = value.as_f64().filter(|number| number.fract() == 0.0)?;
+    Some(number as i64).filter(|integer| integer.unsigned_abs() <= MAX_SAFE_INTEGER)
+}
+
 impl<'d> Schema<'d> {
+    /// The value of a keyword, if it is a whole number.
+    pub(crate) fn integer(&self, keyword: &str) -> Option<i64> {
+        safe_integer(self.keyword(keyword))
+    }
+
+    /// Whether the default has another JSON type than the value, as `"10"` has for an integer.
+    pub(crate) fn has_mistyped_default(&self) -> bool {
+        !matches!(
+            (&self.kind, self.keyword("default")),
+            (_, Json::Null)
+                | (Kind::Any | Kind::Truncated, _)
+                | (Kind::Boolean, Json::Bool(_))
+                | (Kind::String | Kind::Enum(_), Json::String(_))
+                | (Kind::Integer | Kind::Number, Json::Number(_))
+                | (Kind::Array(_), Json::Array(_))
+                | (Kind::Map(_) | Kind::Object(_), Json::Object(_))
+        )
+    }
+
     /// Returns the default, if it is valid and all variants of a union agree on it.
     pub(crate) fn valid_default(&self) -> Option<&'d Json> {
         let mut defaults = self.sources.iter().filter_map(|source| source.get("default"));
@@ -35,9 +60,8 @@ impl<'d> Schema<'d> {
                 !is_generated && !lacks_format && self.is_within("minLength", "maxLength", text.chars().count() as f64)
             }
             (Kind::Integer | Kind::Number, Json::Number(number)) => {
-                let is_exact = number.as_i64().is_some_and(|integer| integer.unsigned_abs() <= MAX_SAFE_INTEGER);
-                let has_type = is_exact || matches!(self.kind, Kind::Number);
-                let is_member = members.is_empty() || members.contains(value);
+                let has_type = safe_integer(value).is_some() || matches!(self.kind, Kind::Number);
+                let is_member = members.is_empty() || members.iter().any(|member| member.as_f64() == number.as_f64());
                 has_type && is_member && number.as_f64().is_some_and(|number| self.is_in_range(number))
             }
             (Kind::Array(item), Json::Array(items)) => {

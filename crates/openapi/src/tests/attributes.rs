@@ -25,6 +25,23 @@ async fn optional_props_have_valid_defaults_only() {
     );
     assert_eq!(project.read("pet.ts").matches(".default(").count(), 3);
     project.assert_lacks("pet.ts", &["x-computed"]);
+
+    project.assert_contains("skipped.txt", &["no default for `mistyped`, because"]);
+    assert_eq!(project.read("skipped.txt").matches("the wrong type").count(), 1);
+}
+
+#[tokio::test]
+async fn whole_numbers_may_have_a_decimal_point() {
+    let project = Project::from(pets(json!({
+        "size": { "type": "integer", "default": 1000.0 },
+        "legs": { "type": "integer", "enum": [2, 4], "default": 4.0 },
+        "half": { "type": "integer", "default": 0.5 },
+        "huge": { "type": "integer", "default": 1e16 },
+    })))
+    .await;
+
+    project.assert_contains("pet.ts", &["size: z.int().default(1000", "examples: [1001]", ".default(4"]);
+    assert_eq!(project.read("pet.ts").matches(".default(").count(), 2);
 }
 
 #[tokio::test]

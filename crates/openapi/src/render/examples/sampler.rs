@@ -258,7 +258,7 @@ impl<'e, 'r, 'd> Sampler<'e, 'r, 'd> {
         }
 
         // Values near the default or the minimum are the most likely to be accepted.
-        let start = ["default", "example", "minimum"].into_iter().find_map(|keyword| schema.keyword(keyword).as_i64());
+        let start = ["default", "example", "minimum"].into_iter().find_map(|keyword| schema.integer(keyword));
         let start = start.unwrap_or(1).max(1);
         let candidates = [0, 1, 2, -1, -2].into_iter().map(|offset| json!(start.saturating_add(offset)));
         self.pick(candidates, schema)
@@ -327,7 +327,7 @@ impl<'e, 'r, 'd> Sampler<'e, 'r, 'd> {
 
     /// An invented string within the schema's limits for its length.
     fn text(&self, schema: &Schema<'_>) -> Option<Json> {
-        let limit = |keyword: &str| schema.keyword(keyword).as_u64().and_then(|limit| usize::try_from(limit).ok());
+        let limit = |keyword: &str| schema.integer(keyword).and_then(|limit| usize::try_from(limit).ok());
         let minimum = limit("minLength").unwrap_or(0);
         let maximum = limit("maxLength").unwrap_or(usize::MAX);
         if maximum < MIN_INVENTED_LENGTH || minimum > MAX_INVENTED_LENGTH {

@@ -35,11 +35,11 @@ pub mod schema;
 pub mod state_decoder;
 #[doc(hidden)]
 pub mod suggest;
+#[doc(hidden)]
+pub mod syntax_hints;
 pub mod url;
 #[doc(hidden)]
 pub mod well_known;
-#[doc(hidden)]
-pub mod whitespace;
 
 pub use call::{Call, CallError};
 pub use diagnostics::{Diagnostic, Diagnostics, Severity};

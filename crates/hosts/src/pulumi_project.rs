@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use denobridge_core::whitespace;
+use denobridge_core::syntax_hints;
 use denobridge_process::user_file;
 use semver::Version;
 use yaml_serde::Value as Yaml;
@@ -58,7 +58,7 @@ impl ProjectFile {
         let text = user_file::read_text(path).map_err(io::Error::other)?;
         let document = yaml_serde::from_str(&text).map_err(|error| {
             let line = error.location().map_or(0, |location| location.line());
-            io::Error::other(format!("{error}{}", whitespace::yaml_hint(&text, line)))
+            io::Error::other(format!("{error}{}", syntax_hints::yaml_hint(&text, line)))
         })?;
 
         Ok(Self { path: path.to_owned(), document })

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 
+use denobridge_core::syntax_hints::json_message;
 use denobridge_process::user_file;
 use denobridge_sdk_gen::python_name;
 
@@ -23,7 +24,8 @@ impl NameMap {
 
         let text = user_file::read_json(path).map_err(Error::io("read", path))?;
         let entries: BTreeMap<String, String> = serde_json::from_str(&text).map_err(|error| {
-            Error::io("read", path)(error).hint(r#"expected an object such as {"aws_vpc.main": "network"}"#)
+            Error::io("read", path)(json_message(&text, &error))
+                .hint(r#"expected an object such as {"aws_vpc.main": "network"}"#)
         })?;
 
         let mut map = Self::default();

@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use denobridge_core::cty::{self, Value};
+use denobridge_core::syntax_hints::json_message;
 use denobridge_process::user_file;
 pub(crate) use denobridge_script_provider::package::attribute_names::object_fields;
 use serde_json::Value as Json;
 
 /// Parses JSON. `origin` names the flag or file in errors.
 pub(crate) fn parse_json(origin: &str, text: &str) -> Result<Json, String> {
-    serde_json::from_str(text).map_err(|error| format!("{origin}: invalid JSON: {error}"))
+    serde_json::from_str(text).map_err(|error| format!("{origin}: invalid JSON: {}", json_message(text, &error)))
 }
 
 /// Parses a JSON object.

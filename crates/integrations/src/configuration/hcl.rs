@@ -1,7 +1,7 @@
 //! Parses HCL in the grammar of Terraform's integrations proposal:
 //! `terraform { integrations { integration "name" { … } } }`. The two outer blocks are optional.
 
-use denobridge_core::whitespace;
+use denobridge_core::syntax_hints;
 use hcl_edit::expr::{Expression, Object, ObjectKey};
 use hcl_edit::structure::{Block, Body, Structure};
 use hcl_edit::template::{Element, HeredocTemplate};
@@ -19,7 +19,7 @@ pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
         Ok(body) => body,
         Err(error) => {
             let line = error.location().line();
-            let message = error.message().to_owned() + &whitespace::hint(text, line);
+            let message = error.message().to_owned() + &syntax_hints::hint(text, line);
             errors.add(line, ConfigurationErrorKind::Syntax(message));
             return None;
         }

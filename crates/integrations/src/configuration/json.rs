@@ -1,5 +1,6 @@
 //! Configuration in JSON.
 
+use denobridge_core::syntax_hints;
 use jsonc_parser::ast::{Object, Value as Ast};
 use jsonc_parser::common::Ranged;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
@@ -26,7 +27,9 @@ pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
     let parsed = match parse_to_ast(text, &CollectOptions::default(), &PARSE_OPTIONS) {
         Ok(parsed) => parsed,
         Err(error) => {
-            errors.add(error.line_display(), ConfigurationErrorKind::Syntax(error.kind().to_string()));
+            let line = error.line_display();
+            let message = error.kind().to_string() + &syntax_hints::hint(text, line);
+            errors.add(line, ConfigurationErrorKind::Syntax(message));
             return None;
         }
     };

@@ -331,6 +331,19 @@ fn syntax_error_names_no_break_space() {
     assert!(!parse_errors("a.toml", "report = 'a\u{a0}b'\nb =").contains("no-break"));
 }
 
+#[test]
+fn syntax_error_names_fence_and_line_ends() {
+    for (name, text, cause) in [
+        ("a.toml", "```toml\nreport = 'a'\n```\n", "Markdown fence"),
+        ("a.json", "```json\n{}\n```\n", "Markdown fence"),
+        ("a.hcl", "```hcl\nreport = \"a\"\n```\n", "Markdown fence"),
+        ("a.hcl", "integration \"a\" {\r  script = \"a.ts\"\r}\r", "CR alone"),
+    ] {
+        let error = parse_errors(name, text);
+        assert!(error.contains(cause), "{error}");
+    }
+}
+
 /// A scan of the text or the table for each key would take more than 10^10 steps.
 #[test]
 fn locates_keys_in_large_table() {

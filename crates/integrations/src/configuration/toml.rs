@@ -1,6 +1,6 @@
 //! Configuration in TOML.
 
-use denobridge_core::whitespace;
+use denobridge_core::syntax_hints;
 use toml::Spanned;
 use toml::de::{DeInteger, DeTable, DeValue};
 
@@ -14,7 +14,7 @@ pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
         Ok(table) => Some(read_table(table.get_ref(), &lines, Depth::ROOT, errors)),
         Err(error) => {
             let line = lines.line_at(error.span().map_or(0, |span| span.start));
-            let message = error.message().trim().replace('\n', "; ") + &whitespace::hint(text, line);
+            let message = error.message().trim().replace('\n', "; ") + &syntax_hints::hint(text, line);
             errors.add(line, ConfigurationErrorKind::Syntax(message));
             None
         }

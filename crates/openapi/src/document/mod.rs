@@ -10,8 +10,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
+use denobridge_core::syntax_hints::{NO_BREAK_SPACE, json_message};
 use denobridge_core::url::redact_url;
-use denobridge_core::whitespace::NO_BREAK_SPACE;
 use denobridge_http::{Downloader, Limits, OriginTokens};
 use denobridge_process::user_file;
 use percent_encoding::percent_decode_str;
@@ -297,7 +297,7 @@ fn parse_json_or_flow_yaml(text: &str, yaml: &mut YamlParser) -> Result<Json, St
     match serde_json::from_str(&user_file::standard_json(text)) {
         Ok(json) => Ok(json),
         Err(_) if has_unquoted_key => yaml.parse(text),
-        Err(error) => Err(format!("invalid JSON: {error}")),
+        Err(error) => Err(format!("invalid JSON: {}", json_message(text, &error))),
     }
 }
 

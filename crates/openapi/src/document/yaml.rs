@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use denobridge_core::whitespace;
+use denobridge_core::syntax_hints;
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Number, Value as Json};
 
@@ -34,7 +34,7 @@ impl YamlParser {
         let deserializer = yaml_serde::Deserializer::from_str(text);
         self.deserialize(deserializer).map_err(|error| {
             let line = error.location().map_or(0, |location| location.line());
-            format!("invalid YAML: {error}{}", whitespace::yaml_hint(text, line))
+            format!("invalid YAML: {error}{}", syntax_hints::yaml_hint(text, line))
         })
     }
 

@@ -45,7 +45,11 @@ impl<'d> Bodies<'d> {
     ) -> Result<Self, String> {
         let create = single_object(document, operations.create.inputs(document));
         if create.fields().is_empty() && operations.create.has_inputs() {
-            return Err(format!("the body of {} is not an object with named fields", operations.create));
+            let declared = match create.text("type") {
+                "" | "object" => String::new(),
+                other => format!("; its `type` is {other:?}"),
+            };
+            return Err(format!("the body of {} is not an object with named fields{declared}", operations.create));
         }
 
         // Take the object's schema from the read response, or else from an item of the list.

@@ -373,6 +373,19 @@ async fn reports_non_ascii_field_names() {
 }
 
 #[tokio::test]
+async fn refusals_name_a_fence_and_an_unknown_type() {
+    let document = pets(json!({ "name": { "type": "string" } })).to_string();
+
+    for (text, expected) in [
+        (format!("```json\n{document}\n```\n"), "Markdown fence"),
+        (document.replace(r#""properties":"#, r#""type":"OBJECT","properties":"#), r#"its `type` is "OBJECT""#),
+    ] {
+        let error = Project::new().generate(text).await.unwrap_err().to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[tokio::test]
 async fn yaml_errors_name_whitespace() {
     for (rest, expected) in [
         ("info:\n\ttitle: a\n", "line 3 has a tab"),

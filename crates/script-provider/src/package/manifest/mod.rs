@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use denobridge_core::hinted::Hinted;
+use denobridge_core::syntax_hints;
 use denobridge_process::user_file;
 use schemars::JsonSchema;
 use semver::Version;
@@ -130,12 +131,12 @@ impl Manifest {
 
         // Check for an object explicitly, because serde would also deserialize a struct from an array.
         if !text.trim_start().starts_with('{') {
-            return Err(invalid(String::new(), "must be a JSON object".to_owned()));
+            return Err(invalid(String::new(), format!("must be a JSON object{}", syntax_hints::hint(text, 1))));
         }
 
         let mut reader = serde_json::Deserializer::from_str(text);
         let mut manifest: Self = serde_path_to_error::deserialize(&mut reader)
-            .map_err(|error| invalid(error.path().to_string(), error.inner().to_string()))?;
+            .map_err(|error| invalid(error.path().to_string(), syntax_hints::json_message(text, error.inner())))?;
         reader.end().map_err(|error| invalid(String::new(), error.to_string()))?;
 
         // Data files imply a request, which reaches releases and SDKs in the same way as the written ones.
@@ -260,6 +261,7 @@ mod tests {
         let cases = [
             ("{", "infra/denobridge.json: EOF while parsing an object"),
             ("[]", "infra/denobridge.json: must be a JSON object"),
+            ("```json\n{}\n```", "infra/denobridge.json: must be a JSON object; the file starts with a Markdown fence"),
             ("// Ours.\n{\n  name }", "line 3 column 3"),
             ("{} {}", "trailing characters"),
             ("{\n  \"nmae\": \"infra\"\n}", "infra/denobridge.json, `nmae`: unknown field `nmae`"),

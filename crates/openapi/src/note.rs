@@ -40,7 +40,7 @@ impl Topic {
             Self::UntypedField => "Fields that the provider does not validate",
             Self::NoDriftDetection => "Fields without drift detection",
             Self::OmittedDefault => "Omitted defaults of fields that only some variants have",
-            Self::MistypedDefault => "Omitted defaults that have the wrong type in the document",
+            Self::MistypedDefault => "Omitted defaults that have an invalid type in the document",
             Self::OmittedStep => "Omitted steps",
             Self::OtherOperation => "Steps that could use another operation instead",
             Self::MissingHeader => "Required headers to add to _api.ts",

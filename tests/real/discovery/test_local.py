@@ -27,7 +27,7 @@ def test_ids_file_with_any_line_ends(tools_for):
     assert "3 to import" in importer.run("--ids=ids.txt")
 
     tools.write("ids.txt", "# Sites\n")
-    assert "ids.txt lists no object" in importer.run("--ids=ids.txt", succeeds=False)
+    assert "ids.txt lists no objects" in importer.run("--ids=ids.txt", succeeds=False)
 
 
 def test_url_credentials_are_not_printed(tools_for):

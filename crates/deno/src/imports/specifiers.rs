@@ -38,7 +38,7 @@ fn specifier_after<'t>(keyword: &str, source: &'t str) -> Option<Specifier<'t>> 
     let quote = source.bytes().next().filter(|byte| b"\"'`".contains(byte))?;
     let end = 1 + memchr3(quote, b'\n', b'\r', &source.as_bytes()[1..])?;
 
-    // Only a template can span lines. Another quote ends a string, such as "copied from ".
+    // Only a template spans lines. The quote may close a string that ends in a keyword, as in "copied from ".
     if quote != b'`' && source.as_bytes()[end] != quote {
         return None;
     }

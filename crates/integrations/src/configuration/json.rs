@@ -27,9 +27,8 @@ pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
     let parsed = match parse_to_ast(text, &CollectOptions::default(), &PARSE_OPTIONS) {
         Ok(parsed) => parsed,
         Err(error) => {
-            let line = error.line_display();
-            let message = error.kind().to_string() + &syntax_hints::hint(text, line);
-            errors.add(line, ConfigurationErrorKind::Syntax(message));
+            let message = error.kind().to_string() + syntax_hints::fence_hint(text);
+            errors.add(error.line_display(), ConfigurationErrorKind::Syntax(message));
             return None;
         }
     };

@@ -209,7 +209,7 @@ async fn run(host: &dyn Host, options: &ImportOptions, console: &mut Console) ->
         && explicit.is_empty()
         && options.types.is_empty()
     {
-        let error = Error::new(format!("{} lists no object", file.display()));
+        let error = Error::new(format!("{} lists no objects", file.display()));
         return Err(error.hint("write a `TYPE ID` on each line, or omit --ids to search every type"));
     }
     let searches = scan::plan_searches(&converter, options)?;

@@ -127,8 +127,11 @@ fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
                 let text = format!("has no default for `{path}`, which other variants lack; set the value explicitly");
                 notes.push(Note::new(Topic::OmittedDefault, path, text));
             }
-            if field.schema.has_mistyped_default() {
-                let text = format!("has no default for `{path}`, because the document's default has the wrong type");
+
+            let is_optional_input = !field.is_required && !field.schema.is("readOnly");
+            if is_optional_input && !field.schema.has_type(field.schema.keyword("default")) {
+                let text =
+                    format!("has no default for `{path}`, because the document's is invalid; add one to the script");
                 notes.push(Note::new(Topic::MistypedDefault, path, text));
             }
         });

@@ -45,11 +45,13 @@ impl<'d> Bodies<'d> {
     ) -> Result<Self, String> {
         let create = single_object(document, operations.create.inputs(document));
         if create.fields().is_empty() && operations.create.has_inputs() {
-            let declared = match create.text("type") {
-                "" | "object" => String::new(),
-                other => format!("; its `type` is {other:?}"),
+            let cause = match create.text("type") {
+                "" | "array" | "boolean" | "file" | "integer" | "null" | "number" | "object" | "string" => {
+                    String::new()
+                }
+                other => format!("; {other:?} is not a valid `type`"),
             };
-            return Err(format!("the body of {} is not an object with named fields{declared}", operations.create));
+            return Err(format!("the body of {} is not an object with named fields{cause}", operations.create));
         }
 
         // Take the object's schema from the read response, or else from an item of the list.

@@ -8,30 +8,32 @@ use crate::document::elements;
 /// The largest integer that JavaScript represents exactly.
 const MAX_SAFE_INTEGER: u64 = (1 << 53) - 1;
 
-/// Returns a whole number that JavaScript represents exactly. As in JSON Schema, `1.0` is one.
+/// Returns an integer that JavaScript represents exactly. As in JSON Schema, `1.0` is an integer.
 fn safe_integer(value: &Json) -> Option<i64> {
     let number = value.as_f64().filter(|number| number.fract() == 0.0)?;
     Some(number as i64).filter(|integer| integer.unsigned_abs() <= MAX_SAFE_INTEGER)
 }
 
 impl<'d> Schema<'d> {
-    /// The value of a keyword, if it is a whole number.
+    /// The value of a keyword, if it is an integer.
     pub(crate) fn integer(&self, keyword: &str) -> Option<i64> {
         safe_integer(self.keyword(keyword))
     }
 
-    /// Whether the default has another JSON type than the value, as `"10"` has for an integer.
-    pub(crate) fn has_mistyped_default(&self) -> bool {
-        !matches!(
-            (&self.kind, self.keyword("default")),
+    /// Whether a value has this type, regardless of its limits. `null` has every type.
+    pub(crate) fn has_type(&self, value: &Json) -> bool {
+        match (&self.kind, value) {
+            (Kind::Integer, Json::Number(_)) => safe_integer(value).is_some(),
+            (Kind::Array(item), Json::Array(items)) => items.iter().all(|value| item.has_type(value)),
+            (Kind::Map(item), Json::Object(fields)) => fields.values().all(|value| item.has_type(value)),
             (_, Json::Null)
-                | (Kind::Any | Kind::Truncated, _)
-                | (Kind::Boolean, Json::Bool(_))
-                | (Kind::String | Kind::Enum(_), Json::String(_))
-                | (Kind::Integer | Kind::Number, Json::Number(_))
-                | (Kind::Array(_), Json::Array(_))
-                | (Kind::Map(_) | Kind::Object(_), Json::Object(_))
-        )
+            | (Kind::Any | Kind::Truncated, _)
+            | (Kind::Boolean, Json::Bool(_))
+            | (Kind::Number, Json::Number(_))
+            | (Kind::String | Kind::Enum(_), Json::String(_))
+            | (Kind::Object(_), Json::Object(_)) => true,
+            _ => false,
+        }
     }
 
     /// Returns the default, if it is valid and all variants of a union agree on it.
@@ -60,9 +62,8 @@ impl<'d> Schema<'d> {
                 !is_generated && !lacks_format && self.is_within("minLength", "maxLength", text.chars().count() as f64)
             }
             (Kind::Integer | Kind::Number, Json::Number(number)) => {
-                let has_type = safe_integer(value).is_some() || matches!(self.kind, Kind::Number);
                 let is_member = members.is_empty() || members.iter().any(|member| member.as_f64() == number.as_f64());
-                has_type && is_member && number.as_f64().is_some_and(|number| self.is_in_range(number))
+                self.has_type(value) && is_member && number.as_f64().is_some_and(|number| self.is_in_range(number))
             }
             (Kind::Array(item), Json::Array(items)) => {
                 items.iter().all(|value| item.accepts(value))

@@ -27,21 +27,26 @@ async fn optional_props_have_valid_defaults_only() {
     project.assert_lacks("pet.ts", &["x-computed"]);
 
     project.assert_contains("skipped.txt", &["no default for `mistyped`, because"]);
-    assert_eq!(project.read("skipped.txt").matches("the wrong type").count(), 1);
+    assert_eq!(project.read("skipped.txt").matches("is invalid").count(), 1);
 }
 
 #[tokio::test]
-async fn whole_numbers_may_have_a_decimal_point() {
+async fn integer_default_may_have_a_decimal_point() {
     let project = Project::from(pets(json!({
         "size": { "type": "integer", "default": 1000.0 },
         "legs": { "type": "integer", "enum": [2, 4], "default": 4.0 },
         "half": { "type": "integer", "default": 0.5 },
         "huge": { "type": "integer", "default": 1e16 },
+        "ages": { "items": { "type": "integer" }, "default": ["1"] },
+        "home": { "properties": { "floor": { "type": "integer", "readOnly": true, "default": "1" }, "room": {} } },
     })))
     .await;
 
     project.assert_contains("pet.ts", &["size: z.int().default(1000", "examples: [1001]", ".default(4"]);
     assert_eq!(project.read("pet.ts").matches(".default(").count(), 2);
+
+    project.assert_contains("skipped.txt", &["default for `half`", "default for `huge`", "default for `ages`"]);
+    project.assert_lacks("skipped.txt", &["default for `size`", "default for `home.floor`"]);
 }
 
 #[tokio::test]

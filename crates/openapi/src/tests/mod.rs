@@ -378,7 +378,7 @@ async fn refusals_name_a_fence_and_an_unknown_type() {
 
     for (text, expected) in [
         (format!("```json\n{document}\n```\n"), "Markdown fence"),
-        (document.replace(r#""properties":"#, r#""type":"OBJECT","properties":"#), r#"its `type` is "OBJECT""#),
+        (document.replace(r#""properties":"#, r#""type":"OBJECT","properties":"#), r#""OBJECT" is not a valid `type`"#),
     ] {
         let error = Project::new().generate(text).await.unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");

@@ -131,7 +131,7 @@ impl Manifest {
 
         // Check for an object explicitly, because serde would also deserialize a struct from an array.
         if !text.trim_start().starts_with('{') {
-            return Err(invalid(String::new(), format!("must be a JSON object{}", syntax_hints::hint(text, 1))));
+            return Err(invalid(String::new(), format!("must be a JSON object{}", syntax_hints::fence_hint(text))));
         }
 
         let mut reader = serde_json::Deserializer::from_str(text);

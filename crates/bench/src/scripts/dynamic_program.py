@@ -1,26 +1,9 @@
-"""Declares files with a dynamic provider that is equivalent to the tutorial's script."""
+"""Declares files with a dynamic provider."""
 
 import os
-from pathlib import Path
-from typing import Any
 
+from dynamic_provider import FileProvider
 from pulumi import dynamic
-
-
-class FileProvider(dynamic.ResourceProvider):  # type: ignore[misc]
-    def create(self, props: dict[str, Any]) -> dynamic.CreateResult:
-        Path(props["path"]).write_text(props["text"])
-        return dynamic.CreateResult(props["path"], props)
-
-    def read(self, id_: str, props: dict[str, Any]) -> dynamic.ReadResult:
-        return dynamic.ReadResult(id_, props | {"text": Path(id_).read_text()})
-
-    def update(self, id_: str, _olds: dict[str, Any], news: dict[str, Any]) -> dynamic.UpdateResult:
-        Path(id_).write_text(news["text"])
-        return dynamic.UpdateResult(news)
-
-    def delete(self, id_: str, _props: dict[str, Any]) -> None:
-        Path(id_).unlink()
 
 
 class File(dynamic.Resource):  # type: ignore[misc]

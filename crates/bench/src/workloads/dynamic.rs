@@ -18,6 +18,7 @@ use crate::usage;
 
 const SCRIPT_PROGRAM: &str = include_str!("../scripts/script_program.py");
 const DYNAMIC_PROGRAM: &str = include_str!("../scripts/dynamic_program.py");
+const DYNAMIC_PROVIDER: &str = include_str!("../scripts/dynamic_provider.py");
 
 /// The plugin that runs dynamic providers. Pulumi's installer adds it, but the tests build the CLI from source.
 const DYNAMIC_LAUNCHER: &str = "#!/bin/sh\nexec \"$PULUMI_PYTHON_CMD\" -u -m pulumi.dynamic \"$@\"\n";
@@ -89,6 +90,7 @@ fn with_scripts<'t>(bench: &BenchContext, tools: &'t ToolPaths, types: usize, pr
 
 fn with_dynamic_providers<'t>(bench: &BenchContext, tools: &'t ToolPaths, types: usize) -> Result<Project<'t>> {
     let project = Project::new(bench, tools, DYNAMIC_PROGRAM, types)?;
+    fs::write(project.dir.join("dynamic_provider.py"), DYNAMIC_PROVIDER)?;
     project.measure(types)?;
     Ok(project)
 }

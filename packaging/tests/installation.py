@@ -143,6 +143,7 @@ def check_installer(user: User, installer: Installer, packages: Path) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("packages", type=Path, help="the folder with the `current` and `next` packages")
+    parser.add_argument("runtimes", type=Path, help="the environment with Python and Node.js")
     parser.add_argument("hosts", type=Path, nargs="+", help="Terraform, Pulumi and its YAML language host")
     options = parser.parse_args()
 
@@ -156,7 +157,8 @@ def main() -> None:
         packages.chmod(0o755)
 
         programs = root / "programs"
-        prepare_programs(programs, options.hosts)
+        options.runtimes.chmod(0o755)
+        prepare_programs(programs, options.runtimes, options.hosts)
 
         managers = User(root / "managers", programs)
         managers.run_online(INSTALL_MANAGERS)

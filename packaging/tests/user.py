@@ -28,12 +28,12 @@ REGISTRY_SETTINGS = (
 )
 
 
-def prepare_programs(folder: Path, hosts: list[Path]) -> None:
+def prepare_programs(folder: Path, runtimes: Path, hosts: list[Path]) -> None:
     """Fills the folder that every user has on PATH."""
     folder.mkdir()
 
-    # Other users cannot run the programs in root's home folder, so root prefers those of the system.
-    preferred = os.defpath if os.geteuid() == 0 else str(Path(sys.executable).parent)
+    # Other users cannot run the programs in root's home folder, so those of the system come before PATH.
+    preferred = f"{runtimes / 'bin'}{os.pathsep}{os.defpath}"
     for name in [*PROGRAMS, "python3"]:
         program = shutil.which(name, path=preferred) or shutil.which(name)
         if program is None:

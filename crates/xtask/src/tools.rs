@@ -28,6 +28,7 @@ use crate::process;
 use crate::project::Project;
 pub use catalog::Tool;
 use catalog::ToolSource;
+pub use conda::install_conda_packages;
 pub use go::go_flags;
 pub use newest::{NEWEST_PROGRAMS, install_newest};
 pub use python::system_interpreter;

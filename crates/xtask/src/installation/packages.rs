@@ -15,6 +15,9 @@ const VERSIONS: [(&str, &str); 2] = [("current", env!("CARGO_PKG_VERSION")), ("n
 
 const HOST_TOOLS: [Tool; 3] = [Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml];
 
+/// The runtimes that the packages require. The system's may be older, or in a home folder that the test's user cannot read.
+const RUNTIMES: [&str; 2] = ["nodejs==26.10.0", "python==3.15.1"];
+
 /// Runs the tutorial's example after each package manager installs, upgrades and removes denobridge.
 pub(super) fn check(project: &Project, binary: &Path) -> Result<()> {
     let target = Target::for_current_platform(binary.to_owned());
@@ -30,8 +33,12 @@ pub(super) fn check(project: &Project, binary: &Path) -> Result<()> {
         dist::write_packages(&release, None, &packages.path().join(folder))?;
     }
 
+    let runtimes = tempfile::tempdir().context("failed to create a temporary folder")?;
+    tools::install_conda_packages(project, runtimes.path(), &RUNTIMES)?;
+
     let mut test = Command::new("python3");
-    test.args(["-B", "-u"]).arg(project.path("packaging/tests/installation.py")).arg(packages.path());
+    test.args(["-B", "-u"]).arg(project.path("packaging/tests/installation.py"));
+    test.args([packages.path(), runtimes.path()]);
     for tool in HOST_TOOLS {
         test.arg(tools.get(tool)?);
     }

@@ -52,6 +52,14 @@ impl CondaEnvironment {
     }
 }
 
+/// Installs conda-forge packages into a directory outside `.tools/`.
+pub fn install_conda_packages(project: &Project, prefix: &Path, specs: &[&str]) -> Result<()> {
+    let store = ToolStore::open(project)?;
+    let _lock = store.lock()?;
+
+    install_packages(project, &store, prefix, specs)
+}
+
 pub(super) fn install_packages(project: &Project, store: &ToolStore, prefix: &Path, specs: &[&str]) -> Result<()> {
     let mut install = Command::new(python::INSTALLER_ENV.install(project, store)?);
     install.arg(project.path("tests/tools/conda/install.py")).arg(prefix).args(specs);

@@ -17,6 +17,9 @@ from scripts.host import Instance
 from scripts.keyed_stack import Item, Stack
 from scripts.test_http import serve
 
+# Pulumi reports the creates that it was running when it was killed.
+pytestmark = pytest.mark.warns("pending operations from previous deployment")
+
 # A create waits forever at a step if the file `.STEP-NAME` exists.
 CLIENT = """\
 const Props = z.object({ name: z.string(), kind: z.string(), text: z.string() });
@@ -108,8 +111,13 @@ class KillableWorkspace(Workspace):
             finally:
                 os.killpg(process.pid, signal.SIGKILL)
 
-        # Pulumi's plugins have their own process groups, and end by themselves.
-        wait_until(lambda: not has_members(process.pid))
+        # Pulumi's plugins have their own process groups. A provider ends by itself, but a language host takes minutes.
+        for pid, name in members(process.pid).items():
+            if "pulumi-language" in name:
+                with suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+
+        wait_until(lambda: not members(process.pid))
         shutil.rmtree(self.directory / ".pulumi/locks", ignore_errors=True)
         return False, [], "error: killed"
 
@@ -121,13 +129,15 @@ def wait_until(condition):
         time.sleep(0.05)
 
 
-def has_members(session):
-    for line in subprocess.check_output(["ps", "-A", "-o", "pid=,stat="], text=True).splitlines():
-        pid, status = line.split()
+def members(session):
+    """The name of each live process in a session, by its ID."""
+    names = {}
+    for line in subprocess.check_output(["ps", "-A", "-o", "pid=,stat=,comm="], text=True).splitlines():
+        pid, status, name = line.split(maxsplit=2)
         with suppress(OSError):
             if os.getsid(int(pid)) == session and not status.startswith("Z"):
-                return True
-    return False
+                names[int(pid)] = name
+    return names
 
 
 def item(script, name="one", kind="draft", text="mine", **options):

@@ -23,7 +23,7 @@ pub(crate) struct BenchOptions {
     /// Measure this denobridge executable instead of building one.
     #[arg(long, value_name = "PATH")]
     binary: Option<PathBuf>,
-    /// Another denobridge executable, for the `baseline` workload.
+    /// Another denobridge executable, for the `baseline` and `readme` workloads.
     #[arg(long, value_name = "PATH")]
     pub baseline: Option<PathBuf>,
     /// A folder with the AWS provider's documentation, for the `docs` workload. By default, pages are generated.
@@ -97,8 +97,8 @@ impl BenchContext {
     }
 
     /// Returns the denobridge executable to compare with.
-    pub(crate) fn baseline_binary(&self) -> Result<&Path> {
-        self.options.baseline.as_deref().context("this workload requires --baseline")
+    pub(crate) fn baseline_binary(&self) -> Option<&Path> {
+        self.options.baseline.as_deref()
     }
 
     /// Returns the folder from `--docs`.

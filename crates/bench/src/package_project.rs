@@ -32,12 +32,16 @@ pub(crate) struct PackageProject {
 
 impl PackageProject {
     pub(crate) fn new(bench: &BenchContext) -> Result<Self> {
+        Self::with_binary(bench, bench.binary()?)
+    }
+
+    /// Creates a project for the given denobridge executable.
+    pub(crate) fn with_binary(bench: &BenchContext, binary: PathBuf) -> Result<Self> {
         let dir = bench.create_temp_dir()?;
         let mirror =
             format!("provider_installation {{\n filesystem_mirror {{ path = {:?} }}\n}}\n", dir.join("mirror"));
         std::fs::write(dir.join("terraform.rc"), mirror)?;
 
-        let binary = bench.binary()?;
         let tools = bench.install_tools(&[Tool::Terraform, Tool::Deno])?;
         Ok(Self { dir, binary, tools })
     }

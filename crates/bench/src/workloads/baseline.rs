@@ -1,6 +1,6 @@
 //! Compares two denobridge executables, such as a static and a dynamic build.
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use xtask::project::install_binary;
 use xtask::tools::Tool;
 
@@ -22,7 +22,11 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let engine = EngineRunner::new(bench, &tools)?;
 
     let name = engine.denobridge.file_name().unwrap_or_default().to_string_lossy();
-    let baseline = install_binary(bench.baseline_binary()?, &bench.create_temp_dir()?, &name)?;
+    let baseline = install_binary(
+        bench.baseline_binary().context("this workload requires --baseline")?,
+        &bench.create_temp_dir()?,
+        &name,
+    )?;
     let plugins = [engine.denobridge.as_path(), &baseline];
 
     let starts = bench.rounds() * bench.scaled(STARTS_PER_ROUND);

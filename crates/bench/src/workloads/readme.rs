@@ -1,6 +1,7 @@
-//! Whole life cycles of the tutorial's script under Terraform, compared with `local_file`.
+//! Whole life cycles of the tutorial's script under Terraform, compared with `local_file` or another executable.
 
 use std::fs;
+use std::path::Path;
 
 use anyhow::{Result, ensure};
 use serde_json::{Value as Json, json};
@@ -27,11 +28,39 @@ const STEPS: [(&[&str], bool); 3] = [
 const COLUMNS: [(&str, &str); 5] =
     [("apply", "apply"), ("plan", "plan"), ("destroy", "destroy"), ("total", "total"), ("peak PSS, MiB", "peak_mib")];
 
+/// The most CPU that a stack may use, relative to the executable from `--baseline`.
+const BASELINE_LIMIT: f64 = 1.05;
+
 pub(super) fn run(bench: &BenchContext) -> Result<Table> {
-    let mut table = Table::new("CPU seconds of all processes under Terraform", &COLUMNS);
+    let table = Table::new("CPU seconds of all processes under Terraform", &COLUMNS);
+
+    match bench.baseline_binary() {
+        Some(baseline) => compare_with_baseline(bench, baseline, table),
+        None => compare_with_local_file(bench, table),
+    }
+}
+
+fn compare_with_baseline(bench: &BenchContext, baseline: &Path, mut table: Table) -> Result<Table> {
+    let binary = bench.binary()?;
+
+    for (count, scripts) in [(1, 1), (bench.scaled(200), 1), (bench.scaled(20), bench.scaled(20))] {
+        let prepare = |binary| with_scripts(bench, binary, count, scripts, "shared");
+        let projects = [prepare(&binary)?, prepare(baseline)?];
+        let [current, other] = bench.measure_cases(&projects, |project| measure(project, count))?;
+
+        let stack = format!("{count} of {scripts} scripts");
+        table.add_row(&stack, &current)?;
+        table.add_row(&format!("{stack}, baseline"), &other)?;
+        table.add_target(&format!("CPU, {stack} / baseline"), current.ratio(&other, "total")?, BASELINE_LIMIT);
+    }
+    Ok(table)
+}
+
+fn compare_with_local_file(bench: &BenchContext, mut table: Table) -> Result<Table> {
+    let binary = bench.binary()?;
 
     for count in [1, bench.scaled(200)] {
-        let projects = [with_scripts(bench, count, 1, "shared")?, with_local_file(bench, count)?];
+        let projects = [with_scripts(bench, &binary, count, 1, "shared")?, with_local_file(bench, count)?];
         let [script, native] = bench.measure_cases(&projects, |project| measure(project, count))?;
 
         table.add_row(&format!("{count} of one script"), &script)?;
@@ -48,8 +77,8 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
 
     let count = bench.scaled(20);
     let projects = [
-        with_scripts(bench, count, count, "shared")?,
-        with_scripts(bench, count, count, "isolated")?,
+        with_scripts(bench, &binary, count, count, "shared")?,
+        with_scripts(bench, &binary, count, count, "isolated")?,
         with_local_file(bench, count)?,
     ];
     let [shared, isolated, native] = bench.measure_cases(&projects, |project| measure(project, count))?;
@@ -62,8 +91,14 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
 }
 
 /// Prepares `count` resources, which use `scripts` scripts in turn.
-fn with_scripts(bench: &BenchContext, count: usize, scripts: usize, process: &str) -> Result<PackageProject> {
-    let project = PackageProject::new(bench)?;
+fn with_scripts(
+    bench: &BenchContext,
+    binary: &Path,
+    count: usize,
+    scripts: usize,
+    process: &str,
+) -> Result<PackageProject> {
+    let project = PackageProject::with_binary(bench, binary.to_owned())?;
     let manifest = json!({
         "edition": 3,
         "process": process,

@@ -409,7 +409,9 @@ def replacement_that_overwrites_is_not_stored(stack):
     stack.apply().check()
 
     stack.items = {"blob": item("careless", kind="final", creates_first=True)}
-    assert not stack.apply().ok
+
+    # Pulumi stores the new entry, and keeps the object when it deletes the old one.
+    assert stack.apply().ok == stack.is_pulumi
     assert objects(stack).keys() == {"one"}
 
     stack.items = {"blob": item("careless", kind="other")}

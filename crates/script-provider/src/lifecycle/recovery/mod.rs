@@ -13,7 +13,7 @@ mod search;
 
 use std::sync::Arc;
 
-use denobridge_core::call::Speculative;
+use denobridge_core::call::{PulumiMethod, Speculative};
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::hinted::HintLine;
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -138,7 +138,11 @@ pub(super) fn record_deletion(script: &Script, prior: &Value) {
 pub(super) fn forget_records(context: &Context, script: &Script, object: &Value) {
     let ownership = &script.runner.ownership;
 
-    if !ownership.lacks_host()
+    // Pulumi also diffs an entry whose object it has deleted. The recorded object is then its replacement.
+    let is_diff = context.call().extension::<PulumiMethod>().is_some_and(|method| *method == PulumiMethod::Diff);
+
+    if !is_diff
+        && !ownership.lacks_host()
         && ownership.records.has_ids()
         && let Some(id) = attribute(object, "id").as_str()
         && let Some(scope) = ownership.scope(context.call(), script)

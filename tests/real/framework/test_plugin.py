@@ -12,6 +12,7 @@ import pytest
 from harness.pulumi import Pulumi
 from harness.sandbox import ROOT, SetupError, tool
 
+GUIDE_CRATES = ("denobridge_framework", "denobridge_plugin")
 DIGITS = ["123456789012345678901234567890", "0.1000000000000000000000000000001", "0.1", "0.30000000000000004"]
 
 
@@ -19,10 +20,13 @@ DIGITS = ["123456789012345678901234567890", "0.1000000000000000000000000000001",
 def test_guide_compiles_with_its_dependencies(artifacts, tmp_path):
     guide = (ROOT / "docs/guides/write-a-rust-provider.md").read_text()
     (tmp_path / "main.rs").write_text(guide.split("```rust\n")[1].split("```")[0])
-    libraries = {artifact["target"]["name"]: Path(artifact["filenames"][0]) for artifact in artifacts}
+    files = [(artifact["target"]["name"], Path(file)) for artifact in artifacts for file in artifact["filenames"]]
     command = ["rustc", "--edition=2024", "--emit=metadata", "--deny=warnings", f"--out-dir={tmp_path}"]
-    for name in ("denobridge_framework", "denobridge_plugin"):
-        command += [f"--extern={name}={libraries[name]}", f"-Ldependency={libraries[name].parent}"]
+
+    # Cargo builds each crate in its own folder.
+    command += {f"-Ldependency={file.parent}" for _, file in files}
+    command += [f"--extern={name}={file}" for name, file in files if name in GUIDE_CRATES and file.suffix == ".rmeta"]
+
     env = os.environ | {"CARGO_PKG_VERSION": "1.0.0"}
     result = subprocess.run([*command, tmp_path / "main.rs"], env=env, capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stderr

@@ -144,6 +144,9 @@ KINDS = {
 }
 BLOCKS = [(type_name, path) for type_name, kind in KINDS.items() for path in kind.drifts]
 
+# The provider never reads `manifest`, so an update restores its stored data. Pulumi refuses that without a refresh.
+RESTORED = ("kubernetes_manifest", "manifest.data")
+
 
 def pulumi_path(path):
     flattened = re.sub(r"(?<!container)\[0\]", "", path)
@@ -198,7 +201,8 @@ def test_ignored_blocks_match_terraform(session, kubernetes, seed):
         for revision, refreshes in enumerate(rounds, start=1):
             for block in BLOCKS:
                 drifts = KINDS[block[0]].drifts
-                change(block, drifts[block[1]])
+                if refreshes or block != RESTORED:
+                    change(block, drifts[block[1]])
                 if refreshes:
                     change(block, random.choice(list(drifts.values())))
 
@@ -207,6 +211,7 @@ def test_ignored_blocks_match_terraform(session, kubernetes, seed):
             terraform.up(stack(revision)).check()
             pulumi.up(stack(revision), preview=False).check()
 
+            assert contents(kubernetes, terraform, RESTORED)["data"] == {"level": "r0"}
             for block in BLOCKS:
                 assert contents(kubernetes, pulumi, block) == contents(kubernetes, terraform, block), block
 

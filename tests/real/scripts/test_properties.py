@@ -46,7 +46,7 @@ class Scenario:
         self.host = host
         self.store = host.workspace.session.mkdir("store")
         self.program, self.schemas, self.edits = {}, {}, {}
-        manifest = {"name": "generated", "version": "1.0.0", "permissions": {"*": ["read", "write"]}}
+        manifest = {"name": "generated", "version": "1.0.0", "edition": 3, "permissions": {"*": ["read", "write"]}}
         (host.package / "denobridge.json").write_text(json.dumps(manifest))
         shutil.copy(SERVER, host.package / "_server.ts")
         for seed in seeds:

@@ -51,7 +51,7 @@ def test_guide(session):
         run("cd forge; $DENOBRIDGE_DENO check *.ts; $DENOBRIDGE_DENO fmt --check *.ts")
 
         output = run("".join(steps))
-        assert blocks("text")[0] in output
+        assert blocks("text")[0] in re.sub(r"  │ .*\n", "", output)
         assert "unverified" not in output
         assert "Removed attribute is not reset" not in output
         assert "provider_installation" not in output

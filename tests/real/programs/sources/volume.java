@@ -3,15 +3,15 @@ import com.pulumi.local.LocalFunctions;
 import com.pulumi.local.inputs.GetSensitiveFileArgs;
 import com.pulumi.volumes.Volume;
 import com.pulumi.volumes.VolumeArgs;
+import com.pulumi.volumes.inputs.VolumeStripesArgs;
 import java.util.List;
-import java.util.Map;
 
 public class App {
     public static void main(String[] arguments) {
         Pulumi.run(context -> {
             var token = LocalFunctions.getSensitiveFile(GetSensitiveFileArgs.builder().filename("token.txt").build());
 
-            var stripes = List.of(List.of(Map.<String, Object>of("disk", "sda")));
+            var stripes = List.of(List.of(VolumeStripesArgs.builder().disk("sda").build()));
             var volume = new Volume("data", VolumeArgs.builder().size(10.0 * (1 << 30)).stripes(stripes).build());
 
             context.export("token", token.applyValue(file -> file.content()));

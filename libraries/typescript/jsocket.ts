@@ -175,7 +175,7 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
 
     const handler: Handler = (method, params) =>
       this.server.call(method, params);
-    this.#connection = new Connection(writer.writable, handler, {
+    this.#connection = new Connection(writer.writable.getWriter(), handler, {
       sendsErrorData: true,
       responseTimeoutSec: options?.responseTimeoutSec,
       log: options?.debugLogging ? (line) => console.error(line) : undefined,

@@ -93,6 +93,22 @@ Deno.test("large integers come and go exactly", async () => {
   );
 });
 
+Deno.test("overlapping messages exceed the pipes' buffers", async () => {
+  await using child = new Child(script);
+
+  // Characters of three and four bytes straddle the ends of the reads.
+  const values = ["a", "b", "c"].map((start) => `${start}€😀`.repeat(50_001));
+  const requests = values.map((value) =>
+    child.send("read", { props: { what: "echo", value } })
+  );
+
+  for (const [id, value] of values.entries()) {
+    const result = { result: { value } };
+    deepEqual(await child.next(), { jsonrpc: "2.0", id, result });
+  }
+  await Promise.all(requests);
+});
+
 Deno.test("messages may come in pieces, and be damaged", async () => {
   await using child = new Child(script);
   await child.write('\r\n{"id":0,"method":"he');

@@ -181,9 +181,9 @@ export async function serve(
   // Errors must show the script's frames below those of client libraries.
   Error.stackTraceLimit = Math.max(Error.stackTraceLimit, STACK_TRACE_LIMIT);
 
-  const { readable, writable } = await connectToHost();
+  const { readable, writer } = await connectToHost();
   const handler = createHandler(route, uncaught, () => connection);
-  const connection: Connection = new Connection(writable, handler, {
+  const connection: Connection = new Connection(writer, handler, {
     exactIntegers,
     sendsFrames: true,
     // The host limits its own waits, and that for a lock can take any time.

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { readStdin, stdout } from "../protocol/channel.ts";
 import {
   code,
   Connection,
@@ -265,10 +266,10 @@ export class Integration {
       return response;
     };
 
-    const connection = new Connection(Deno.stdout.writable, handler, {
+    const connection = new Connection(stdout, handler, {
       cancelMethod: "cancel",
     });
-    await connection.run(Deno.stdin.readable);
+    await connection.run(readStdin());
 
     // The host has disconnected, so exit despite open timers or sockets.
     Deno.exit(0);

@@ -9,10 +9,13 @@
  * @module
  */
 
+import type { Writer } from "./json_rpc.ts";
+
 /** The two directions of a connection to the host. */
 export interface HostStreams {
-  readable: ReadableStream<Uint8Array>;
-  writable: WritableStream<Uint8Array>;
+  /** Each chunk is valid until the next one is requested. */
+  readable: AsyncIterable<Uint8Array>;
+  writer: Writer;
 }
 
 /** A piece of the protocol's text. Other code may use the channel too. */
@@ -27,21 +30,48 @@ interface Channel {
   on(event: "disconnect", listener: () => void): void;
 }
 
-/** The most bytes to send in one message. The host limits their size. */
+/** The most bytes in one read or message. The host limits a message's size. */
 const CHUNK_SIZE = 64 * 1024;
 
 const FIRST_REQUEST_TIMEOUT_MS = 250;
+
+/**
+ * Writes synchronously, because Deno passes every asynchronous write to another
+ * thread. The host reads continuously, so a write does not block for long.
+ */
+export const stdout: Writer = {
+  write(bytes) {
+    while (bytes.length > 0) {
+      bytes = bytes.subarray(Deno.stdout.writeSync(bytes));
+    }
+  },
+};
+
+/**
+ * Yields the chunks of stdin in one reused buffer, at less cost than
+ * `Deno.stdin.readable`.
+ */
+export async function* readStdin(): AsyncGenerator<Uint8Array, void> {
+  const buffer = new Uint8Array(CHUNK_SIZE);
+
+  while (true) {
+    const length = await Deno.stdin.read(buffer);
+    if (length === null) return;
+    yield buffer.subarray(0, length);
+  }
+}
 
 /**
  * Returns streams over the IPC channel (`process.send`) if the host has opened
  * one, or else stdin and stdout.
  */
 export async function connectToHost(): Promise<HostStreams> {
-  const [preview, stdin] = Deno.stdin.readable.tee();
-  const stdio = { readable: stdin, writable: Deno.stdout.writable };
+  const stdin = readStdin();
+  const firstChunk = stdin.next().then(({ value }) => value ?? undefined);
+  const stdio = { readable: prepend(firstChunk, stdin), writer: stdout };
 
   // Reading `process` loads Node's streams, which costs megabytes of memory.
-  if (await declaresNoChannel(preview)) return stdio;
+  if (await declaresNoChannel(firstChunk)) return stdio;
 
   const { process } = globalThis as { process?: Partial<Channel> };
   if (process?.send === undefined) return stdio;
@@ -53,24 +83,33 @@ export async function connectToHost(): Promise<HostStreams> {
   await send(channel, "");
 
   // Drain the request already on stdin, so that subprocesses cannot read it.
-  await stdin.pipeTo(new WritableStream());
+  await Array.fromAsync(stdio.readable);
 
-  return { readable, writable: createWritable(channel) };
+  return { readable, writer: createWritable(channel).getWriter() };
+}
+
+/** Yields `first`, unless it is `undefined`, and then the `rest`. */
+async function* prepend(
+  first: Promise<Uint8Array | undefined>,
+  rest: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const chunk = await first;
+  if (chunk) yield chunk;
+  yield* rest;
 }
 
 /** Whether the host's first request, `health`, rules out a channel. */
 async function declaresNoChannel(
-  requests: ReadableStream<Uint8Array>,
+  request: Promise<Uint8Array | undefined>,
 ): Promise<boolean> {
-  const reader = requests.getReader();
-
   // A command that ran while the script loaded may have consumed the request.
-  const timer = setTimeout(() => reader.cancel(), FIRST_REQUEST_TIMEOUT_MS);
-  const { value } = await reader.read();
+  const timeout = Promise.withResolvers<void>();
+  const timer = setTimeout(timeout.resolve, FIRST_REQUEST_TIMEOUT_MS);
+  const chunk = await Promise.race([request, timeout.promise]);
   clearTimeout(timer);
-  reader.cancel();
 
-  return new TextDecoder().decode(value).includes('"channel":false');
+  if (!chunk) return false;
+  return new TextDecoder().decode(chunk).includes('"channel":false');
 }
 
 /** Creates a stream of the bytes that the host sends over `channel`. */

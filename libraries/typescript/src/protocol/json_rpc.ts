@@ -72,6 +72,11 @@ export type Handler = (
   incoming: Incoming,
 ) => unknown;
 
+/** Writes the bytes of each call whole, and in the order of the calls. */
+export interface Writer {
+  write(bytes: Uint8Array): void | Promise<void>;
+}
+
 /** Parsing, timeout and logging options for a connection. */
 export interface ConnectionOptions {
   /** Integers that a `number` cannot hold are read as `bigint`. */
@@ -100,6 +105,8 @@ export const CANCEL = "$/cancelRequest";
 
 const DEFAULT_TIMEOUT_SECONDS = 30;
 
+const encoder = new TextEncoder();
+
 /** An outgoing request that has no response yet. */
 interface PendingRequest {
   resolve(result: unknown): void;
@@ -109,7 +116,7 @@ interface PendingRequest {
 
 /** A connection that both handles and sends requests. */
 export class Connection {
-  readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
+  readonly #writer: Writer;
   readonly #handler: Handler;
   readonly #options: ConnectionOptions;
   readonly #pendingRequests = new Map<RequestId, PendingRequest>();
@@ -119,17 +126,17 @@ export class Connection {
 
   /** Reads nothing until {@linkcode run} or {@linkcode receive} is called. */
   constructor(
-    writable: WritableStream<Uint8Array>,
+    writer: Writer,
     handler: Handler,
     options: ConnectionOptions = {},
   ) {
-    this.#writer = writable.getWriter();
+    this.#writer = writer;
     this.#handler = handler;
     this.#options = options;
   }
 
   /** Handles requests until the stream ends and all responses are sent. */
-  async run(readable: ReadableStream<Uint8Array>): Promise<void> {
+  async run(readable: AsyncIterable<Uint8Array>): Promise<void> {
     for await (const line of lines(readable)) {
       // Keep reading, because a handler may wait for a later message.
       const task = this.receive(line);
@@ -220,8 +227,7 @@ export class Connection {
 
   /** Writes a raw line. */
   async sendLine(line: string): Promise<void> {
-    const bytes = new TextEncoder().encode(`${line}\n`);
-    await this.#writer.write(bytes);
+    await this.#writer.write(encoder.encode(`${line}\n`));
   }
 
   /** Handles one request, notification or response. */

@@ -6,7 +6,7 @@
 
 /** Yields each line as soon as it is complete, without its line ending. */
 export async function* lines(
-  readable: ReadableStream<Uint8Array>,
+  readable: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<string> {
   const decoder = new TextDecoder();
 

@@ -83,7 +83,7 @@ function nextError(): Promise<unknown> {
 
 const uncaught = new UncaughtErrors(GRACE_SECONDS);
 const connection = new Connection(
-  Deno.stdout.writable,
+  Deno.stdout.writable.getWriter(),
   (method, params, { signal }) =>
     uncaught.guard(method, signal, async () => {
       const { start, ends } = params as { start?: string; ends?: string };

@@ -117,15 +117,16 @@ pub fn edit_warning(dir: &Path) -> Option<Hinted> {
     Some(Hinted::new(message).or_hint(hint))
 }
 
+/// Returns `true` for the first caller in this process, which must then report the edits of the copy in `dir`.
+pub fn claim_edit_check(dir: &Path) -> bool {
+    static CLAIMED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+    dir.canonicalize().is_ok_and(|real_path| CLAIMED.lock().insert(real_path))
+}
+
 /// Like [`edit_warning`], but a process checks and reports each copy only once.
 pub fn take_edit_warning(dir: &Path) -> Option<Hinted> {
-    static CHECKED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
-
-    let real_path = dir.canonicalize().ok()?;
-    if !CHECKED.lock().insert(real_path) {
-        return None;
-    }
-    edit_warning(dir)
+    if claim_edit_check(dir) { edit_warning(dir) } else { None }
 }
 
 /// Like [`take_edit_warning`], for the copy that is [`nearest`] to a package or a script.

@@ -5,6 +5,7 @@
 //! working, and calls for the affected ones fail with the real cause.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -12,7 +13,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::{self as messages, Layer, Layered};
 use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
-use denobridge_deno::imports::library_copy::take_nearest_edit_warning;
+use denobridge_deno::imports::library_copy;
 use denobridge_sdk_gen::ComponentKind;
 
 use super::provider::on_demand_provider;
@@ -71,13 +72,14 @@ pub fn guarded_provider(
         package.scripts.push(placeholder);
     }
 
-    let skip_warnings = skipped.iter().map(|(file, reason)| Diagnostic::warning(format!("Skipping {file}"), reason));
-    let edit_warning = package.scripts.first().and_then(|script| take_nearest_edit_warning(script.location.as_ref()));
-    let edit_warning = edit_warning.map(|warning| Diagnostic::warning("Edited script library", warning.spaced()));
-    let warnings = skip_warnings.chain(edit_warning).collect();
+    let skip_warning = |(file, reason)| Diagnostic::warning(format!("Skipping {file}"), reason);
+    let warnings = skipped.iter().map(skip_warning).collect();
+
+    let library_dir = package.scripts.first().and_then(|script| library_copy::nearest(script.location.as_ref()));
+    let library_dir = library_dir.filter(|dir| library_copy::claim_edit_check(dir));
 
     let inner = on_demand_provider(package, GenericOptions { runtime, deno: None })?;
-    Ok(Arc::new(Layered(Guard { inner, errors, warnings })))
+    Ok(Arc::new(Layered(Guard { inner, errors, warnings, library_dir })))
 }
 
 fn unavailable_error(type_name: &str, file: &str, skipped: &SkippedFiles) -> Diagnostic {
@@ -109,6 +111,9 @@ struct Guard {
     inner: Arc<dyn Provider>,
     errors: BTreeMap<ComponentKey, Diagnostic>,
     warnings: Diagnostics,
+    /// The copy of the library to check for edits. That reads every module, so it waits for the configuration, which
+    /// most of Terraform's provider processes never receive.
+    library_dir: Option<PathBuf>,
 }
 
 /// Implements `Layer` for `Guard`.
@@ -134,6 +139,10 @@ macro_rules! guard {
             ) -> Result<messages::ConfigureProviderResponse, CallError> {
                 let mut response = self.inner.configure_provider(call, request).await?;
                 response.diagnostics.extend(self.warnings.clone());
+
+                if let Some(warning) = self.library_dir.as_deref().and_then(library_copy::edit_warning) {
+                    response.diagnostics.push(Diagnostic::warning("Edited script library", warning.spaced()));
+                }
                 Ok(response)
             }
 

@@ -137,7 +137,7 @@ impl Manifest {
         let mut reader = serde_json::Deserializer::from_str(text);
         let mut manifest: Self = serde_path_to_error::deserialize(&mut reader)
             .map_err(|error| invalid(error.path().to_string(), syntax_hints::json_message(text, error.inner())))?;
-        reader.end().map_err(|error| invalid(String::new(), error.to_string()))?;
+        reader.end().map_err(|error| invalid(String::new(), syntax_hints::json_message(text, &error)))?;
 
         // Data files imply a request, which reaches releases and SDKs in the same way as the written ones.
         for entry in manifest.data.iter().filter(|entry| !entry.is_exclusion) {
@@ -264,6 +264,7 @@ mod tests {
             ("```json\n{}\n```", "infra/denobridge.json: must be a JSON object; the file starts with a Markdown fence"),
             ("// Ours.\n{\n  name }", "line 3 column 3"),
             ("{} {}", "trailing characters"),
+            ("{}\u{a0}", "line 1 has a no-break space"),
             ("{\n  \"nmae\": \"infra\"\n}", "infra/denobridge.json, `nmae`: unknown field `nmae`"),
             (r#"{"edition": 4}"#, "`edition`: unknown edition 4, expected 3"),
             (r#"{"process": "one"}"#, "`process`: unknown variant `one`, expected `isolated` or `shared`"),

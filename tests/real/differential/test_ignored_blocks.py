@@ -216,3 +216,27 @@ def test_ignored_blocks_match_terraform(session, kubernetes, seed):
                 assert contents(kubernetes, pulumi, block) == contents(kubernetes, terraform, block), block
 
         assert pulumi.preview().check().planned == {}
+
+
+@pytest.mark.slow
+def test_restoring_ignored_data_needs_a_refresh(session, kubernetes):
+    name = f"r{BLOCKS.index(RESTORED)}"
+
+    with Workspace(session, KINDS) as workspace:
+        pulumi = Pulumi(workspace)
+        pulumi.up({name: stack(0)[name]}, preview=False).check()
+
+        url = object_url(pulumi, RESTORED)
+        item = kubernetes.call("GET", url)
+        set_data(item, 7)
+        changed = kubernetes.call("PUT", url, item)
+
+        edited = {name: stack(1)[name]}
+        refusal = pulumi.up(edited, preview=False)
+        assert not refusal.ok
+        assert "could undo a change that was made outside Pulumi, in `object.data.level`" in refusal.diagnostics
+        assert kubernetes.call("GET", url) == changed
+
+        pulumi.refresh().check()
+        pulumi.up(edited, preview=False).check()
+        assert contents(kubernetes, pulumi, RESTORED)["labels"] == {"revision": "r1"}

@@ -80,6 +80,28 @@ Deno.test("a call that is given up is told, and is answered as cancelled", async
   deepEqual(error, { code: -32800, message: "Cancelled" });
 });
 
+Deno.test("a loop that awaits only progress can be cancelled", async () => {
+  await using child = new Child(script);
+  const id = await child.send("read", { props: { what: "busy" } });
+  let message = await child.next();
+
+  const cancel = { jsonrpc: "2.0", method: "$/cancelRequest", params: { id } };
+  await child.write(JSON.stringify(cancel) + "\n");
+  for (let count = 0; message.method && count < 200_000; count++) {
+    message = await child.next();
+  }
+  deepEqual(message.error, { code: -32800, message: "Cancelled" });
+});
+
+for (const what of ["stdin", "stdout"]) {
+  Deno.test(`a method cannot take the protocol's ${what}`, async () => {
+    await using child = new Child(script);
+    const { error } = await child.call("read", { props: { what } });
+    match((error as Error).message, /locked/);
+    equal((await child.call("health")).error, undefined);
+  });
+}
+
 Deno.test("large integers come and go exactly", async () => {
   await using child = new Child(script);
   const value =

@@ -96,6 +96,10 @@ export type Router = (
 const schemasByProvider = new WeakMap<Provider, Promise<unknown>>();
 let concurrentByDefault = true;
 let isServing = false;
+
+/** How long a loop of progress messages may block the event loop. */
+const YIELD_INTERVAL_MS = 10;
+let lastYield = 0;
 let takeProvider: ((served: Served) => void) | undefined;
 
 // A script can start a command, or store `fetch`, while it loads.
@@ -385,7 +389,19 @@ function createHostCaller(
           "A progress message must be a string",
         );
       }
-      return connection.notify("invokeProgress", { message, requestId });
+      const sent = connection.notify("invokeProgress", { message, requestId });
+      return sent.then(yieldOccasionally);
     },
   };
+}
+
+/**
+ * Lets the event loop run, unless it has just done so. A write does not, so a
+ * loop that awaits only its progress would never receive its cancellation.
+ */
+async function yieldOccasionally(): Promise<void> {
+  if (performance.now() - lastYield < YIELD_INTERVAL_MS) return;
+
+  await new Promise((resolve) => setTimeout(resolve));
+  lastYield = performance.now();
 }

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { readStdin, stdout } from "../protocol/channel.ts";
+import { openStdout, readStdin } from "../protocol/channel.ts";
 import {
   code,
   Connection,
@@ -266,7 +266,7 @@ export class Integration {
       return response;
     };
 
-    const connection = new Connection(stdout, handler, {
+    const connection = new Connection(openStdout(), handler, {
       cancelMethod: "cancel",
     });
     await connection.run(readStdin());

@@ -36,22 +36,30 @@ const CHUNK_SIZE = 64 * 1024;
 const FIRST_REQUEST_TIMEOUT_MS = 250;
 
 /**
- * Writes synchronously, because Deno passes every asynchronous write to another
- * thread. The host reads continuously, so a write does not block for long.
+ * Takes stdout for the protocol. Writes are synchronous, because Deno passes
+ * each asynchronous one to another thread. The host reads continuously.
  */
-export const stdout: Writer = {
-  write(bytes) {
-    while (bytes.length > 0) {
-      bytes = bytes.subarray(Deno.stdout.writeSync(bytes));
-    }
-  },
-};
+export function openStdout(): Writer {
+  // Without the lock, a script's `pipeTo` would close stdout.
+  Deno.stdout.writable.getWriter();
+
+  return {
+    write(bytes) {
+      while (bytes.length > 0) {
+        bytes = bytes.subarray(Deno.stdout.writeSync(bytes));
+      }
+    },
+  };
+}
 
 /**
  * Yields the chunks of stdin in one reused buffer, at less cost than
  * `Deno.stdin.readable`.
  */
 export async function* readStdin(): AsyncGenerator<Uint8Array, void> {
+  // Without the lock, a script's own reader would consume requests.
+  Deno.stdin.readable.getReader();
+
   const buffer = new Uint8Array(CHUNK_SIZE);
 
   while (true) {
@@ -68,13 +76,17 @@ export async function* readStdin(): AsyncGenerator<Uint8Array, void> {
 export async function connectToHost(): Promise<HostStreams> {
   const stdin = readStdin();
   const firstChunk = stdin.next().then(({ value }) => value ?? undefined);
-  const stdio = { readable: prepend(firstChunk, stdin), writer: stdout };
+  const requests = prepend(firstChunk, stdin);
+  const useStdio = (): HostStreams => ({
+    readable: requests,
+    writer: openStdout(),
+  });
 
   // Reading `process` loads Node's streams, which costs megabytes of memory.
-  if (await declaresNoChannel(firstChunk)) return stdio;
+  if (await declaresNoChannel(firstChunk)) return useStdio();
 
   const { process } = globalThis as { process?: Partial<Channel> };
-  if (process?.send === undefined) return stdio;
+  if (process?.send === undefined) return useStdio();
 
   const channel = process as Channel;
   const readable = createReadable(channel);
@@ -83,7 +95,7 @@ export async function connectToHost(): Promise<HostStreams> {
   await send(channel, "");
 
   // Drain the request already on stdin, so that subprocesses cannot read it.
-  await Array.fromAsync(stdio.readable);
+  await Array.fromAsync(requests);
 
   return { readable, writer: createWritable(channel).getWriter() };
 }

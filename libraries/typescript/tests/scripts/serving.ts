@@ -24,6 +24,13 @@ export default new DatasourceProvider<
       case "progress":
         await context.progress("half way");
         return "done";
+      case "busy":
+        while (!context.signal.aborted) await context.progress("working");
+        throw context.signal.reason;
+      case "stdin":
+        return await Deno.stdin.readable.getReader().read();
+      case "stdout":
+        return await new Blob(["log"]).stream().pipeTo(Deno.stdout.writable);
       case "overlap": {
         inside += 1;
         while (inside < 2) {

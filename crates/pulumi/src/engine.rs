@@ -24,7 +24,10 @@ use crate::proto::pulumirpc::{LogRequest, LogSeverity};
 use crate::redactor::Redactor;
 
 /// The maximum number of queued lines.
-const QUEUE_CAPACITY: usize = 1024;
+const QUEUE_CAPACITY: usize = 1280;
+
+/// The part of the queue that only warnings and errors may use, so that a burst of other lines cannot displace them.
+const RESERVED_CAPACITY: usize = 256;
 
 /// The timeout for connecting and for sending one line. A line that times out is dropped.
 const SEND_TIMEOUT: Duration = Duration::from_secs(5);
@@ -154,7 +157,10 @@ impl EngineLog {
         }
 
         let request = LogRequest { severity: severity.into(), message, urn: urn.to_owned(), stream_id: 0, ephemeral };
-        if self.inner.queue.try_send(LogMessage::Line(request)).is_err() {
+        let is_urgent = matches!(severity, LogSeverity::Warning | LogSeverity::Error);
+        let has_room = is_urgent || self.inner.queue.capacity() > RESERVED_CAPACITY;
+
+        if !has_room || self.inner.queue.try_send(LogMessage::Line(request)).is_err() {
             self.inner.dropped.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -279,5 +285,24 @@ impl LogSink for ResourceLog {
 impl ProgressSink for ResourceLog {
     fn progress(&self, message: &str) {
         self.engine.status(&self.urn, message);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // The test never yields, so the queue is not drained.
+    #[tokio::test]
+    async fn burst_leaves_room_for_warnings() {
+        let log = EngineLog::new(None);
+        let dropped_after = |severity, count| {
+            (0..count).for_each(|_| log.send(severity, "", "line".to_owned(), false));
+            log.inner.dropped.swap(0, Ordering::Relaxed)
+        };
+
+        assert!(dropped_after(LogSeverity::Info, 2 * QUEUE_CAPACITY) > 0);
+        assert_eq!(dropped_after(LogSeverity::Warning, 100), 0);
+        assert_eq!(dropped_after(LogSeverity::Error, 100), 0);
     }
 }

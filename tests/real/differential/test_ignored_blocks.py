@@ -219,7 +219,8 @@ def test_ignored_blocks_match_terraform(session, kubernetes, seed):
 
 
 @pytest.mark.slow
-def test_restoring_ignored_data_needs_a_refresh(session, kubernetes):
+@pytest.mark.parametrize("keeps_change", [True, False])
+def test_restoring_ignored_data_is_refused(session, kubernetes, keeps_change):
     name = f"r{BLOCKS.index(RESTORED)}"
 
     with Workspace(session, KINDS) as workspace:
@@ -235,8 +236,17 @@ def test_restoring_ignored_data_needs_a_refresh(session, kubernetes):
         refusal = pulumi.up(edited, preview=False)
         assert not refusal.ok
         assert "could undo a change that was made outside Pulumi, in `object.data.level`" in refusal.diagnostics
+        assert "even if it is in `ignoreChanges`" in refusal.diagnostics
         assert kubernetes.call("GET", url) == changed
 
-        pulumi.refresh().check()
+        if keeps_change:
+            attributes = edited[name].attributes
+            attributes["manifest"]["data"] = changed["data"]
+            edited[name] = Resource(RESTORED[0], attributes)
+        else:
+            pulumi.refresh().check()
         pulumi.up(edited, preview=False).check()
-        assert contents(kubernetes, pulumi, RESTORED)["labels"] == {"revision": "r1"}
+
+        result = contents(kubernetes, pulumi, RESTORED)
+        assert result["labels"] == {"revision": "r1"}
+        assert result["data"] == {"level": "drift7" if keeps_change else "r0"}

@@ -27,7 +27,7 @@ use self::detailed_diff::{ChangeKind, DetailedDiff};
 use self::differ::{DiffCause, DiffEntry, Differ, ValueVersions};
 pub(crate) use self::features::element_position;
 pub(crate) use self::matching::{is_zero, object_names, state_matches_input};
-pub(crate) use self::paths::changed_paths;
+pub(crate) use self::paths::{PathChange, changed_paths};
 pub(crate) use self::planned_defaults::planned_defaults;
 use crate::conventions::Conventions;
 use crate::property_value::{PropertyMap, PropertyValue};

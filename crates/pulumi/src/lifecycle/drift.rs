@@ -11,7 +11,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
-use crate::changes::{self, object_names};
+use crate::changes::{self, PathChange, object_names};
 use crate::deployment::{RefreshStatus, ServerValues};
 use crate::errors::RequestError;
 use crate::property_value::PropertyValue;
@@ -171,8 +171,25 @@ async fn ensure_no_further_changes(
         return Ok((fresh.action == Action::Update).then_some(fresh));
     }
 
-    let names: BTreeSet<_> = further.iter().map(|change| display_path(request, &change.path, edit)).collect();
-    Err(drift_error(request, &Vec::from_iter(names).join(", "), fresh.action))
+    let name = |change: &PathChange| format!("`{}`", shown_path(request, &change.path, edit));
+    let names: BTreeSet<_> = further.iter().map(name).collect();
+    let is_derived = overrides_ignored(request, current, edit, &further).await;
+    Err(drift_error(request, &Vec::from_iter(names).join(", "), fresh.action, is_derived))
+}
+
+/// Returns `true` if the provider still plans one of `changes` with their paths in `ignoreChanges`.
+async fn overrides_ignored(
+    request: &EngineRequest,
+    current: &PriorState,
+    edit: &ResourceEdit<'_>,
+    changes: &[PathChange],
+) -> bool {
+    let suggested = changes.iter().map(|change| shown_path(request, &change.path, edit));
+    let ignored = Vec::from_iter(suggested.chain(edit.ignored.iter().cloned()));
+    let Ok(plan) = request.speculative_plan(current, edit.inputs.clone(), &ignored).await else { return false };
+
+    let remaining = changes::changed_paths(request.fields(), &plan, edit);
+    changes.iter().any(|change| remaining.iter().any(|other| other.path == change.path))
 }
 
 /// Returns the inputs whose values differ between two states.
@@ -185,8 +202,8 @@ fn changed_inputs<'a>(
     Vec::from_iter(inputs.filter(|field| differs(field, &stored.value, &current.value))).into_iter()
 }
 
-/// Quotes a path for `ignoreChanges`. It leaves out a final index, and the map keys of a secret.
-fn display_path(request: &EngineRequest, path: &PropertyPath, edit: &ResourceEdit<'_>) -> String {
+/// Returns a path for `ignoreChanges`. It leaves out a final index, and the map keys of a secret.
+fn shown_path(request: &EngineRequest, path: &PropertyPath, edit: &ResourceEdit<'_>) -> PropertyPath {
     let property = path.first_property().unwrap_or_default();
     let is_secret = request.fields().by_pulumi(property).is_some_and(|field| field.sensitive)
         || edit.outputs.get(property).is_some_and(PropertyValue::contains_secret);
@@ -195,21 +212,24 @@ fn display_path(request: &EngineRequest, path: &PropertyPath, edit: &ResourceEdi
     while matches!(path.steps().last(), Some(PropertyStep::Index(_))) {
         path.pop();
     }
-    format!("`{path}`")
+    path
 }
 
-fn drift_error(request: &EngineRequest, names: &str, refreshed_action: Action) -> RequestError {
+fn drift_error(request: &EngineRequest, names: &str, refreshed_action: Action, is_derived: bool) -> RequestError {
     let message = format!("the update could undo a change that was made outside Pulumi, in {names}.");
+    let keep = if is_derived {
+        "the provider sets such a value even if it is in `ignoreChanges`. To keep the change, copy it into an input \
+         that is not ignored"
+    } else {
+        "to keep the change, copy it into the program or list it in `ignoreChanges`. Use that option if another \
+         resource made the change"
+    };
     let undo = match refreshed_action {
         Action::Replace => "Undoing it replaces the object, which `pulumi preview --refresh` shows",
         _ => "To preview and undo it, run `pulumi up --refresh`",
     };
 
-    let hint = format!(
-        "to keep the change, copy it into the program or list it in `ignoreChanges`. Use that option if another \
-         resource made the change. {undo}"
-    );
-    request.hinted_error(Hinted::new(message).or_hint(hint))
+    request.hinted_error(Hinted::new(message).or_hint(format!("{keep}. {undo}")))
 }
 
 fn differs(field: &Field, one: &Value, other: &Value) -> bool {

@@ -104,6 +104,8 @@ pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
         (None, Some(error)) => Err(error),
         (Some(result), None) => Ok(result),
         (Some(_), Some(_)) => return invalid("response contains both `result` and `error`"),
+        // A logger may print JSON.
+        (None, None) if message.id.is_null() => return unexpected_output(line, known),
         (None, None) => return invalid("expected a response or notification, found"),
     };
 

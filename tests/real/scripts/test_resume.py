@@ -404,7 +404,7 @@ def record_holds_no_value(stack):
     assert not any("confidential" in text for text in texts)
 
 
-def replacement_that_overwrites_is_not_stored(stack):
+def replacement_that_overwrites_keeps_the_object(stack):
     stack.items = {"blob": item("careless", creates_first=True)}
     stack.apply().check()
 
@@ -413,13 +413,15 @@ def replacement_that_overwrites_is_not_stored(stack):
     # Pulumi stores the new entry, and keeps the object when it deletes the old one.
     assert stack.apply().ok == stack.is_pulumi
     assert objects(stack).keys() == {"one"}
+    if stack.is_pulumi:
+        converged(stack)
 
     stack.items = {"blob": item("careless", kind="other")}
     stack.apply().check()
     converged(stack)
 
 
-def tainted_replacement_that_overwrites_is_not_stored(stack):
+def tainted_replacement_that_overwrites_keeps_the_object(stack):
     stack.items = {"blob": item("careless", creates_first=True)}
     with fault(stack, "reported-reject"):
         refused(stack.apply(), "rejected")
@@ -451,7 +453,7 @@ def constant_id_keeps_working(stack):
     stack.items = {"first": item("constant"), "second": item("constant", "two", text="${first}")}
     stack.apply().check()
 
-    # Pulumi refuses any replacement that creates first and keeps its ID.
+    # Pulumi keeps the old object of a replacement that creates first and has the same ID.
     stack.items["second"] = item("constant", "three", kind="final", creates_first=not stack.is_pulumi)
     stack.apply().check()
     assert objects(stack).keys() == {"one", "three"}
@@ -478,8 +480,8 @@ TABLE = {
     complete_run_leaves_no_record: [],
     unwritable_record_fails_nothing: ["Failed to record a create"],
     record_holds_no_value: [],
-    replacement_that_overwrites_is_not_stored: [],
-    tainted_replacement_that_overwrites_is_not_stored: [],
+    replacement_that_overwrites_keeps_the_object: [],
+    tainted_replacement_that_overwrites_keeps_the_object: [],
     planned_replacement_of_a_deleted_object_is_created: [],
     twin_that_overwrites_is_not_stored: [],
     constant_id_keeps_working: [],

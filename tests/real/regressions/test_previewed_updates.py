@@ -34,6 +34,7 @@ def test_update_stops_before_undoing_drift(drifted):
         stopped = drifted.up(role(10), preview=preview)
         assert not stopped.ok
         assert "outside Pulumi, in `roles`" in stopped.diagnostics
+        assert "list it in `ignoreChanges`" in stopped.diagnostics
     assert (drifted.workspace.sql(MEMBERSHIP), drifted.workspace.sql(LIMIT)) == ("t", "5")
 
     drifted.up(role(10, ignoreChanges=["roles"])).check()
@@ -152,7 +153,9 @@ def test_former_default_tags_are_not_drift(project, session):
     assert up(3, team="core").check().applied == {"logs": "update"}
 
     session.shared(Moto).aws("logs", "tag_log_group", logGroupName=workspace.prefix, tags={"owner": "ops"})
-    assert "outside Pulumi, in `tags.owner`" in up(5, team="core").diagnostics
+    refusal = up(5, team="core").diagnostics
+    assert "outside Pulumi, in `tags.owner`" in refusal
+    assert "list it in `ignoreChanges`" in refusal
 
 
 @pytest.mark.warns("removed from `defaultTags`", "has outdated values")

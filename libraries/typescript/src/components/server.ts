@@ -72,6 +72,9 @@ const STACK_TRACE_LIMIT = 50;
 /** How long a shutdown waits for cancelled calls before it closes connections. */
 const CLEANUP_MS = 500;
 
+/** How long a loop of progress messages may block the event loop. */
+const YIELD_INTERVAL_MS = 10;
+
 /** A provider with the options that it was constructed with. */
 export interface Served {
   provider: Provider;
@@ -96,9 +99,6 @@ export type Router = (
 const schemasByProvider = new WeakMap<Provider, Promise<unknown>>();
 let concurrentByDefault = true;
 let isServing = false;
-
-/** How long a loop of progress messages may block the event loop. */
-const YIELD_INTERVAL_MS = 10;
 let lastYield = 0;
 let takeProvider: ((served: Served) => void) | undefined;
 

@@ -106,11 +106,18 @@ def test_explicit_provider_stays_unchanged(box):
     box.run("pulumi up --yes --expect-no-changes")
 
     preview = box.run("pulumi preview --expect-no-changes")
-    if box.release.name == "59e89c7":
-        # Only the first release's SDK lacks an input.
-        assert re.search(r"additions:\s+resource Database now accepts `detectWriteOnlyChanges`\s+hint:", preview)
-    else:
-        assert "since its SDK was generated" not in preview
+    if ORDER.index(box.release.name) < ORDER.index("feb2e41"):
+        # These packages predate edition 3, whose rules change the types of their SDKs.
+        command = re.search(r"hint: regenerate the SDK: `(.*)`", preview)
+        assert command, preview
+        box.run("denobridge install pulumi")
+        box.run(command[1])
+
+        # The new SDK only gives the provider its new version.
+        preview = box.run("pulumi preview")
+        assert "pulumi:providers:infra main update [diff: ~version]" in preview
+        assert re.search(r"Resources:\s+~ 1 to update\s+4 unchanged", preview)
+    assert "since its SDK was generated" not in preview
 
     # A colleague's earlier release compares these.
     resources = box.json("pulumi stack export")["deployment"]["resources"]

@@ -13,7 +13,7 @@ pub const DOWNLOAD_URL: Option<&str> = option_env!("DENOBRIDGE_PLUGIN_DOWNLOAD_U
 
 /// Every released version, in ascending order. Pulumi projects pin a plugin version, so later releases serve them all.
 pub const RELEASES: &[&str] =
-    &["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0"];
+    &["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0"];
 
 /// The namespace of the Go provider in the public registries.
 pub const GO_PROVIDER_NAMESPACE: &str = "brad-jones";

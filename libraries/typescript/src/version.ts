@@ -5,4 +5,4 @@
  */
 
 /** The version of this library. */
-export const DENOBRIDGE_VERSION = "0.10.0";
+export const DENOBRIDGE_VERSION = "0.11.0";

@@ -10,7 +10,7 @@ use std::time::Duration;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use crate::install::cache_folder;
+use crate::install::{cache_folder, default_cache_folder};
 
 /// How often to check whether another process has released a lock. A blocking wait could not be cancelled.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -20,7 +20,7 @@ static QUEUES: LazyLock<Mutex<HashMap<String, Weak<Mutex<()>>>>> = LazyLock::new
 
 /// A lock that is held until it is dropped or the process exits.
 pub(crate) struct CallLock {
-    _file: LockFile,
+    _files: Vec<LockFile>,
     _guard: OwnedMutexGuard<()>,
 }
 
@@ -31,8 +31,8 @@ impl CallLock {
         let guard = get_or_create_queue(&name).await.lock_owned().await;
 
         loop {
-            if let Some(file) = LockFile::try_named(&name)? {
-                return Ok(Self { _file: file, _guard: guard });
+            if let Some(files) = LockFile::try_in_caches(&name)? {
+                return Ok(Self { _files: files, _guard: guard });
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -61,7 +61,7 @@ impl CallLock {
         let name = lock_name(key);
         let Ok(guard) = get_or_create_queue(&name).await.try_lock_owned() else { return Ok(None) };
 
-        Ok(LockFile::try_named(&name)?.map(|file| Self { _file: file, _guard: guard }))
+        Ok(LockFile::try_in_caches(&name)?.map(|files| Self { _files: files, _guard: guard }))
     }
 }
 
@@ -88,17 +88,48 @@ struct LockFile {
 }
 
 impl LockFile {
-    /// Locks the file `name` in the folder of locks. Returns `None` if another process holds it.
-    fn try_named(name: &str) -> io::Result<Option<Self>> {
-        if let Some(dir) = cache_folder().map(|cache| cache.join("locks"))
-            && let Ok(file) = Self::try_at(dir.join(name))
-                .or_else(|_| fs::create_dir_all(&dir).and_then(|()| Self::try_at(dir.join(name))))
-        {
-            return Ok(file);
+    /// Locks the file `name` in the default cache, which all of the user's projects share, and then in the configured
+    /// one, which containers may share. Returns `None` if another process holds either.
+    fn try_in_caches(name: &str) -> io::Result<Option<Vec<Self>>> {
+        let mut caches = vec![default_cache_folder(), cache_folder()];
+        caches.dedup();
+        Self::try_in_all(&caches, name)
+    }
+
+    /// Fails only if no file can be locked.
+    fn try_in_all(caches: &[Option<PathBuf>], name: &str) -> io::Result<Option<Vec<Self>>> {
+        let mut files = Vec::new();
+        let mut failure = None;
+
+        for cache in caches {
+            let in_cache = cache.as_ref().map(|cache| Self::try_add(&mut files, &cache.join("locks"), name));
+
+            // Fall back to the temporary directory, because the cache may be read-only.
+            let result = match in_cache {
+                Some(Ok(is_held)) => Ok(is_held),
+                _ => Self::try_add(&mut files, &std::env::temp_dir(), name),
+            };
+            match result {
+                Ok(true) => {}
+                Ok(false) => return Ok(None),
+                Err(error) => failure = Some(error),
+            }
         }
 
-        // Fall back to the temporary directory, because the cache may be read-only.
-        Self::try_at(std::env::temp_dir().join(name))
+        failure.filter(|_| files.is_empty()).map_or(Ok(Some(files)), Err)
+    }
+
+    /// Adds the lock on `name` in `dir` to `files`. Returns `false` if another process holds it.
+    fn try_add(files: &mut Vec<Self>, dir: &Path, name: &str) -> io::Result<bool> {
+        let path = dir.join(name);
+
+        // A link or a mount can give one folder two paths.
+        if files.iter().any(|held| same_file::is_same_file(&held.path, &path).unwrap_or(false)) {
+            return Ok(true);
+        }
+
+        let file = Self::try_at(path.clone()).or_else(|_| fs::create_dir_all(dir).and_then(|()| Self::try_at(path)))?;
+        Ok(file.map(|file| files.push(file)).is_some())
     }
 
     fn try_at(path: PathBuf) -> io::Result<Option<Self>> {
@@ -155,6 +186,20 @@ mod tests {
         drop(first);
         assert!(LockFile::try_at(path.clone()).unwrap().is_some());
         assert_eq!(path.exists(), cfg!(not(unix)));
+    }
+
+    #[test]
+    fn projects_with_own_caches_share_locks() {
+        let dir = tempfile::tempdir().unwrap();
+        let lock = |caches: [&str; 2]| LockFile::try_in_all(&caches.map(|it| Some(dir.path().join(it))), "a").unwrap();
+
+        let held = lock(["default", "ann"]).unwrap();
+        assert!(lock(["default", "bob"]).is_none());
+        assert!(lock(["container", "ann"]).is_none());
+        assert!(lock(["container", "bob"]).is_some());
+
+        drop(held);
+        assert_eq!(lock(["default", "ann/../default"]).map(|files| files.len()), Some(1));
     }
 
     #[tokio::test]

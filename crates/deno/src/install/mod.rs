@@ -27,6 +27,7 @@ pub use cache::{Cache, VersionGuard};
 pub use cross_platform::download_for_platform;
 pub(crate) use fallback::{fallback_cache, is_writable};
 pub use installer::Installer;
+pub(crate) use platform::default_cache_folder;
 pub use platform::{CACHE_VARIABLE, cache_folder, cache_folder_of};
 
 /// Where releases come from.

@@ -28,7 +28,16 @@ pub(super) fn executable_name() -> String {
 /// Returns the user's cache folder: [`CACHE_VARIABLE`] or the platform's default. It never falls back to the shared
 /// temporary folder, where another user could plant an executable.
 pub fn cache_folder() -> Option<PathBuf> {
-    cache_folder_of(env::consts::OS, &|name| env::var_os(name).filter(|value| !value.is_empty()))
+    cache_folder_of(env::consts::OS, &non_empty_variable)
+}
+
+/// Returns the cache folder that the user has without [`CACHE_VARIABLE`].
+pub(crate) fn default_cache_folder() -> Option<PathBuf> {
+    cache_folder_of(env::consts::OS, &|name| non_empty_variable(name).filter(|_| name != CACHE_VARIABLE))
+}
+
+fn non_empty_variable(name: &str) -> Option<OsString> {
+    env::var_os(name).filter(|value| !value.is_empty())
 }
 
 /// Like [`cache_folder`], for a given operating system. `variable` must not return empty values.

@@ -8,6 +8,8 @@ use std::time::Instant;
 use thiserror::Error;
 use tokio_util::sync::CancellationToken;
 
+use crate::deadline::Deadline;
+
 /// Severity of a log line. Terraform's and Pulumi's levels map onto these.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LogLevel {
@@ -124,7 +126,7 @@ impl ProgressSink for NoopSink {
 #[derive(Clone)]
 pub struct Call {
     cancellation: CancellationToken,
-    deadline: Option<Instant>,
+    deadline: Deadline,
     log: Arc<dyn LogSink>,
     progress: Arc<dyn ProgressSink>,
     subject: Option<Arc<str>>,
@@ -145,7 +147,7 @@ impl Call {
         let silent = Arc::new(NoopSink);
         Self {
             cancellation: CancellationToken::new(),
-            deadline: None,
+            deadline: Deadline::default(),
             log: Arc::clone(&silent) as Arc<dyn LogSink>,
             progress: silent,
             subject: None,
@@ -163,7 +165,14 @@ impl Call {
     /// Returns the deadline for the response.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        self.deadline
+        self.deadline.end()
+    }
+
+    /// Returns the deadline that a script's wait for a lock moves.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn pausable_deadline(&self) -> &Deadline {
+        &self.deadline
     }
 
     /// Returns the Terraform address or Pulumi URN of the resource, if known.
@@ -214,7 +223,7 @@ impl Call {
     /// Sets the deadline.
     #[must_use]
     pub fn with_deadline(mut self, deadline: Option<Instant>) -> Self {
-        self.deadline = deadline;
+        self.deadline = self.deadline.with_end(deadline);
         self
     }
 
@@ -261,7 +270,7 @@ impl std::fmt::Debug for Call {
         f.debug_struct("Call")
             .field("subject", &self.subject)
             .field("preview", &self.preview)
-            .field("deadline", &self.deadline)
+            .field("deadline", &self.deadline())
             .field("cancelled", &self.cancellation.is_cancelled())
             .finish_non_exhaustive()
     }

@@ -11,6 +11,8 @@ pub mod call;
 #[doc(hidden)]
 pub mod configured_paths;
 pub mod cty;
+#[doc(hidden)]
+pub mod deadline;
 pub mod diagnostics;
 pub mod dynamic_value;
 #[doc(hidden)]

@@ -1,7 +1,8 @@
 //! The facts that a call leaves besides its result.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use denobridge_core::deadline::Deadline;
 use parking_lot::Mutex;
 
 use crate::object_id::ReportedId;
@@ -14,8 +15,6 @@ pub struct CallRecord {
     pub reported_id: Option<ReportedId>,
     /// Shortens the wait for an interrupted call once it has reported its ID.
     pub grace_with_id: Option<Duration>,
-    /// The operation's deadline. A cancellation after it is a timeout, not an interruption.
-    pub deadline: Option<Instant>,
     stderr: Mutex<Option<String>>,
     pub(crate) denied_commands: DeniedCommands,
     pub(crate) earlier_denials: DeniedCommands,
@@ -24,11 +23,11 @@ pub struct CallRecord {
 impl CallRecord {
     /// Completes once a call that was just cancelled has an ID and `grace_with_id` has elapsed. Returns that period.
     ///
-    /// Never completes if that grace period does not apply.
-    pub(crate) async fn wait_for_grace_with_id(&self) -> Duration {
+    /// Never completes if that grace period does not apply, as after the operation's `deadline`.
+    pub(crate) async fn wait_for_grace_with_id(&self, deadline: &Deadline) -> Duration {
         if let Some(reported_id) = &self.reported_id
             && let Some(grace) = self.grace_with_id
-            && self.deadline.is_none_or(|deadline| Instant::now() < deadline)
+            && !deadline.has_expired()
         {
             tokio::join!(reported_id.wait(), tokio::time::sleep(grace));
             return grace;

@@ -27,6 +27,7 @@ use super::permission::PermissionDenial;
 use super::provider_config::Configuration;
 use super::script_log::ScriptLog;
 use connection::{CallGuard, Connection, PendingCall};
+use denobridge_core::deadline::Deadline;
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::Watcher;
 use denobridge_process::rpc::{self, LaunchedProcess};
@@ -56,6 +57,8 @@ pub struct CallOptions {
     pub grace: Duration,
     /// Overrides [`Limits::call`].
     pub time_limit: Option<Duration>,
+    /// The deadline at which the caller cancels the operation. It is paused while the script waits for a lock.
+    pub deadline: Deadline,
     /// Receives script output during the call, instead of [`PoolOptions::log`](super::PoolOptions::log).
     pub log: Option<Arc<dyn LogSink>>,
     /// Receives progress messages.
@@ -381,13 +384,13 @@ impl ScriptProcess {
 
             tokio::select! {
                 () = options.wait_for_cancellation(&self.shared.log, method) => options.grace,
-                grace = record.wait_for_grace_with_id() => grace,
+                grace = record.wait_for_grace_with_id(&options.deadline) => grace,
             }
         };
 
         // Serve the script's `lock` requests in the meantime. This future only completes when the call times out.
         let limit = options.time_limit.or(default_limit);
-        let timeout = locking::serve_lock_requests(&self.shared, requests, &options.cancel, limit);
+        let timeout = locking::serve_lock_requests(&self.shared, requests, options, limit);
 
         let error = tokio::select! {
             biased;

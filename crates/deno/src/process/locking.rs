@@ -1,13 +1,13 @@
 //! Serves the `lock` requests that a script sends during a call.
 
+use std::io;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use tokio::sync::mpsc::UnboundedReceiver;
-use tokio_util::sync::CancellationToken;
 
 use super::connection::Connection;
-use super::wait_for_timeout;
+use super::{CallOptions, wait_for_timeout};
 use crate::lock::CallLock;
 use crate::message;
 
@@ -39,14 +39,14 @@ impl LockRequest {
 }
 
 /// Serves a call's `lock` requests until the call times out, then returns `limit`. Time spent waiting for a lock does
-/// not count toward the timeout.
+/// not count toward the timeout, or toward the operation's deadline.
 ///
 /// A granted lock is held until `unlock`, or until the future is dropped. A call takes all of its keys in one request,
 /// so calls cannot deadlock.
 pub(super) async fn serve_lock_requests(
     shared: &Connection,
     mut requests: UnboundedReceiver<LockRequest>,
-    cancel: &CancellationToken,
+    options: &CallOptions,
     limit: Option<Duration>,
 ) -> Duration {
     let mut time_left = limit;
@@ -70,7 +70,7 @@ pub(super) async fn serve_lock_requests(
             // Requesting the held lock again succeeds at once.
             Some((held_keys, _)) if *held_keys == keys => message::encode_response(&id, None),
             Some(_) => message::encode_error(&id, "a call can hold only one lock"),
-            None => match cancel.run_until_cancelled(CallLock::acquire_all(&keys)).await {
+            None => match acquire(&keys, options).await {
                 Some(Ok(locks)) => {
                     held = Some((keys, locks));
                     message::encode_response(&id, None)
@@ -81,4 +81,10 @@ pub(super) async fn serve_lock_requests(
         };
         shared.session.outbox.send(response);
     }
+}
+
+/// Waits for the locks. Returns `None` if the call is cancelled first.
+async fn acquire(keys: &[String], options: &CallOptions) -> Option<io::Result<Vec<CallLock>>> {
+    let _pause = options.deadline.pause();
+    options.cancel.run_until_cancelled(CallLock::acquire_all(keys)).await
 }

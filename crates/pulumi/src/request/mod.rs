@@ -28,6 +28,7 @@ use std::time::{Duration, Instant};
 
 use denobridge_core::call::{PulumiMethod, PulumiStep, Speculative};
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::deadline::Deadline;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::rules::Violation;
 use denobridge_core::provider::ClientCapabilities;
@@ -104,7 +105,7 @@ pub(crate) struct EngineRequest {
     pub(crate) call: Call,
     pub(crate) limits: Timeouts,
     pub(crate) cancellation: CancellationToken,
-    pub(crate) deadline: Option<Instant>,
+    pub(crate) deadline: Deadline,
     /// Whether errors omit the Pulumi context and keep Terraform's attribute names.
     has_plain_messages: bool,
 }
@@ -198,6 +199,8 @@ impl EngineRequest {
             Conventions::GoBridge => Call::new().with_cancellation(interrupt),
             Conventions::Own => Call::new().with_cancellation(cancellation.clone()).with_deadline(deadline),
         };
+        let deadline = call.pausable_deadline().with_end(deadline);
+
         let provider_id = ProviderId(deployment.provider_progress().record.id.clone());
         let call = call
             .with_extension(Arc::new(provider_id))

@@ -4,7 +4,6 @@
 //! the response. A second Ctrl-C terminates the engine and the plugin.
 
 use std::sync::atomic::Ordering;
-use std::time::Instant;
 
 use denobridge_core::{Call, CallError, Provider};
 
@@ -32,17 +31,11 @@ impl EngineRequest {
         let response = async { response.await.map_err(|error| self.call_failure(&error)) };
         tokio::pin!(response);
 
-        let deadline = async {
-            match self.deadline {
-                Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
-                None => std::future::pending().await,
-            }
-        };
         tokio::select! {
             biased;
             response = &mut response => return response,
             () = self.cancellation.cancelled() => {}
-            () = deadline => {}
+            () = self.deadline.expired(tokio::time::sleep) => {}
         }
 
         // The request was cancelled or timed out. Keep waiting for a bridged provider so that its result is not lost,
@@ -106,7 +99,7 @@ impl EngineRequest {
     /// Describes the user's timeout if it has expired.
     pub(super) fn timeout_message(&self) -> Option<String> {
         let timeout = self.limits.timeout?;
-        if Instant::now() < self.deadline? {
+        if !self.deadline.has_expired() {
             return None;
         }
 

@@ -43,7 +43,6 @@ impl<'c> ScriptCall<'c> {
     pub(crate) fn with_reported_id(mut self, reported_id: &ReportedId) -> Self {
         self.record.reported_id = Some(reported_id.clone());
         self.record.grace_with_id = self.script.runner.interrupt_grace.with_id;
-        self.record.deadline = self.context.call().deadline();
         self
     }
 

@@ -317,8 +317,8 @@ impl ScriptRunner {
 
         // The host's deadline replaces `call_timeout`. The host cancels the call at the deadline, and a mutating method
         // then has `stop_timeout` to finish.
-        let remaining = call.deadline().map(|deadline| deadline.saturating_duration_since(Instant::now()));
-        let time_limit = remaining.map(|remaining| remaining + self.stop_limit + DEADLINE_GRACE_PERIOD);
+        let deadline = call.pausable_deadline().clone();
+        let time_limit = deadline.remaining().map(|remaining| remaining + self.stop_limit + DEADLINE_GRACE_PERIOD);
 
         let mut progress = options.progress.unwrap_or_else(|| {
             let sink = Arc::clone(call.progress_sink());
@@ -338,6 +338,7 @@ impl ScriptRunner {
             cancel: call.cancellation().clone(),
             grace: if is_mutating { self.interrupt_grace.any_change } else { Duration::ZERO },
             time_limit,
+            deadline,
             log: Some(Arc::new(ScriptLogSink(Arc::clone(log)))),
             progress: Some(progress),
             ..options

@@ -83,7 +83,8 @@ impl TypedResource {
         }
     }
 
-    /// Runs `work`, and cancels it after the timeout that `object` sets for `operation`.
+    /// Runs `work`, and cancels it after the timeout that `object` sets for `operation`. A wait for a lock does not
+    /// count.
     pub(super) async fn with_timeout<F: Future<Output = Outcome>>(
         &self,
         context: &Context,
@@ -103,9 +104,13 @@ impl TypedResource {
 
         let cancellation = call.cancellation().child_token();
         let call = call.clone().with_cancellation(cancellation.clone()).with_deadline(Some(deadline));
+        let deadline = call.pausable_deadline().clone();
+
         let mut work = pin!(work(context.clone().with_call(call)));
-        if let Ok(outcome) = tokio::time::timeout_at(deadline.into(), &mut work).await {
-            return outcome;
+        tokio::select! {
+            biased;
+            outcome = &mut work => return outcome,
+            () = deadline.expired(tokio::time::sleep) => {}
         }
 
         // The script has `stop_timeout` to return a result.

@@ -120,11 +120,17 @@ async fn records_nested_settings_without_secrets() {
 
 /// Returns a package whose script may only reach the server in the setting `url`, and whose `read` has this result.
 async fn server_fixture(setting: Json, url: &str, found: Json) -> PackageFixture {
+    server_fixture_born(setting, url, found, "1").await
+}
+
+/// `born` is the `x-stable` output of a new object.
+async fn server_fixture_born(setting: Json, url: &str, found: Json, born: &str) -> PackageFixture {
     let dir = tempfile::tempdir().unwrap();
     let text = json!({ "type": "string" });
     let outputs = json!({ "born": { "type": "string", "x-stable": true }, "seen": text });
+    let props = json!({ "text": text, "zone": { "type": "string", "x-replaces": true } });
     let description =
-        json!({ "kind": "resource", "props": { "properties": { "text": text } }, "state": { "properties": outputs } });
+        json!({ "kind": "resource", "props": { "properties": props }, "state": { "properties": outputs } });
 
     let requested = [PackageFixture::requested_permissions(&dir), vec!["net={url}".to_owned()]].concat();
     let mut package = PackageFixture::package(&dir, &requested, description);
@@ -133,7 +139,7 @@ async fn server_fixture(setting: Json, url: &str, found: Json) -> PackageFixture
     let fixture =
         PackageFixture::with_package(dir, &package, &json!({ "url": url, "permissions": { "all": true } })).await;
     fixture.set_responses(&json!({
-        "create": { "result": { "id": "a", "state": { "born": "1", "seen": "1" } } },
+        "create": { "result": { "id": "a", "state": { "born": born, "seen": "1" } } },
         "read": { "result": found },
         "delete": { "result": { "done": true } },
     }));
@@ -147,7 +153,10 @@ async fn other_server_must_have_the_stored_object() {
     let plain = json!({ "type": "string" });
     let state = create(&server_fixture(plain.clone(), "http://a", Json::Null).await).await;
 
-    for other in [found("theirs", "1"), found("old", "2"), json!({ "exists": false })] {
+    let elsewhere = json!({ "props": { "text": "old", "zone": "b" }, "state": { "born": "1" } });
+    let without_output = json!({ "props": { "text": "theirs" }, "state": {} });
+
+    for other in [elsewhere, without_output, found("old", "2"), json!({ "exists": false })] {
         let theirs = server_fixture(plain.clone(), "http://b", other).await;
 
         for diagnostics in [theirs.refresh(&state).await.1, theirs.resource().destroy(&state).await.report.diagnostics]
@@ -158,10 +167,21 @@ async fn other_server_must_have_the_stored_object() {
         assert!(!theirs.take_calls().iter().any(|call| call.contains("delete")));
     }
 
+    refresh_ok(&server_fixture(plain.clone(), "http://b", found("edited", "1")).await, &state).await;
+
+    // An output that repeats a prop or the ID would be equal on another server.
+    for born in ["old-1", "a"] {
+        let state = create(&server_fixture_born(plain.clone(), "http://a", Json::Null, born).await).await;
+        assert!(
+            server_fixture(plain.clone(), "http://b", found("theirs", born)).await.refresh(&state).await.1.has_errors()
+        );
+        refresh_ok(&server_fixture(plain.clone(), "http://b", found("old", born)).await, &state).await;
+    }
+
     // After a match, the new value is recorded, so drift is ordinary again.
     let moved = refresh_ok(&server_fixture(plain.clone(), "http://b", found("old", "1")).await, &state).await;
-    refresh_ok(&server_fixture(plain, "http://b", found("edited", "1")).await, &moved).await;
+    refresh_ok(&server_fixture(plain, "http://b", found("edited", "2")).await, &moved).await;
 
     let exempt = json!({ "type": "string", "x-replaces": false });
-    refresh_ok(&server_fixture(exempt, "http://b", found("edited", "1")).await, &state).await;
+    refresh_ok(&server_fixture(exempt, "http://b", found("edited", "2")).await, &state).await;
 }

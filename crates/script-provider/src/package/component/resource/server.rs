@@ -1,4 +1,4 @@
-//! Stops a run if the provider's settings select another server, on which an object is not as it was stored.
+//! Stops a run if the provider's settings select another server, on which an object is not recognized.
 //!
 //! A setting selects a script's server if the script's `net` permission names it. Its value can also change for the same
 //! server, so `read` decides. [`account`] handles the settings whose change always stops a run.
@@ -9,13 +9,16 @@ use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, PrivateData};
+use serde_json::Value as Json;
 
 use super::super::PackageData;
 use super::account::{self, AccountSetting, SettingsRecord};
 use super::{TypedResource, attribute, hidden_values};
 use crate::client::ScriptMethod;
+use crate::client::values;
 use crate::lifecycle::{self, PRIVATE};
 use crate::package::rules::{Comparator, SchemaNode, merge_remote};
+use crate::package::schema::Property;
 
 impl TypedResource {
     /// Fails if the provider's settings have changed, so that the object's ID may name another object.
@@ -36,7 +39,7 @@ impl TypedResource {
             return Ok(());
         }
 
-        if !changed.iter().all(|setting| setting.is_accepted) && !self.is_as_stored(context, state, private).await? {
+        if !changed.iter().all(|setting| setting.is_accepted) && !self.is_recognized(context, state, private).await? {
             let tool = data.scripts.ownership.tool();
             let message = format!(
                 "The object was stored with another value of the provider setting `{}`. With the new value, it is \
@@ -62,8 +65,14 @@ impl TypedResource {
         settings.map(Vec::as_slice).unwrap_or_default()
     }
 
-    /// Returns `true` if `read` finds the object with its stored props and `x-stable` outputs.
-    async fn is_as_stored(&self, context: &Context, state: &Value, private: &PrivateData) -> Result<bool, Diagnostics> {
+    /// Returns `true` if `read` finds the object with its stored `x-stable` outputs and props. If one of those outputs
+    /// identifies the object, only the replacing props count.
+    async fn is_recognized(
+        &self,
+        context: &Context,
+        state: &Value,
+        private: &PrivateData,
+    ) -> Result<bool, Diagnostics> {
         let layout = &self.component.layout;
         let omitted = PRIVATE.omitted_props.load_or_default(private);
         let object = self.stored_to_object(state, private, &omitted);
@@ -80,13 +89,91 @@ impl TypedResource {
             let remote = self.remote_fields(comparator, &found, &omitted);
             let actual = merge_remote(comparator, root, &stored, &remote).without_marks_deep();
 
+            let is_unchanged =
+                |field: &Property| same_value(attribute(&stored, &field.script), attribute(&actual, &field.script));
+
             // A failed create has stored no outputs.
-            let outputs = layout.state.iter().chain(&layout.sensitive).filter(|output| {
+            let mut outputs = layout.state.iter().chain(&layout.sensitive).filter(|output| {
                 root.nested_attribute(&output.script).is_stable() && !attribute(&stored, &output.script).is_null()
             });
-            let mut compared = layout.props.iter().chain(outputs);
-            compared.all(|field| same_value(attribute(&stored, &field.script), attribute(&actual, &field.script)))
+            if !outputs.clone().all(is_unchanged) {
+                return false;
+            }
+
+            // An output that the read lacks has only kept its stored value.
+            let props = Vec::from_iter(layout.props.iter().map(|prop| attribute(&stored, &prop.script)));
+            let is_identified = outputs.any(|output| {
+                let is_read = !root.nested_attribute(&output.script).is_unreadable()
+                    && !attribute(&remote, &output.script).is_null();
+                is_read && identifies(attribute(&stored, &output.script), &props, attribute(state, "id"))
+            });
+
+            // Without `update`, every prop replaces the object.
+            layout.props.iter().all(is_unchanged)
+                || (is_identified
+                    && self.lifecycle().updates
+                    && comparator.replace_paths(root, &actual, &stored).is_empty())
         };
         self.component.evaluate(context, &self.schema, &[state, &self.to_attributes(&found)], compare).await
+    }
+}
+
+/// Returns `true` if an object with the same ID and props would have another `output` on another server.
+fn identifies(output: &Value, props: &[&Value], id: &Value) -> bool {
+    let parts = scalars(&values::to_json(output));
+    let texts = Vec::from_iter(parts.iter().map(lowercase_text));
+    let id = lowercase_text(&values::to_json(id));
+
+    // Digits occur in any timestamp, so a number or a part of the ID only counts as a whole segment of a path.
+    let has_segment = |segment: &str| texts.iter().flat_map(|text| text.split('/')).any(|part| part == segment);
+    let is_repeated = |prop: Json| match &prop {
+        Json::String(text) => texts.iter().any(|output| output.contains(&text.to_lowercase())),
+        _ => has_segment(&prop.to_string()),
+    };
+
+    let mut props = props.iter().flat_map(|prop| scalars(&values::to_json(prop)));
+    !texts.is_empty() && !props.any(is_repeated) && !id.split('/').any(has_segment)
+}
+
+/// Returns the strings and numbers in a value, except for empty strings and zeros.
+fn scalars(value: &Json) -> Vec<Json> {
+    match value {
+        Json::Array(items) => items.iter().flat_map(scalars).collect(),
+        Json::Object(fields) => fields.values().flat_map(scalars).collect(),
+        Json::String(text) if !text.is_empty() => vec![value.clone()],
+        Json::Number(number) if number.as_f64() != Some(0.0) => vec![value.clone()],
+        _ => Vec::new(),
+    }
+}
+
+fn lowercase_text(scalar: &Json) -> String {
+    scalar.as_str().map_or_else(|| scalar.to_string(), str::to_lowercase)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_independent_outputs_identify() {
+        let props = values::from_json(&json!({ "name": "Shop", "note": "", "size": 2, "port": 8080 })).unwrap();
+
+        for (output, is_identifying) in [
+            (json!("2027-01-07T10:00:02Z"), true),
+            (json!(1_799_000_000), true),
+            (json!({ "uid": "9f3c", "locked": false }), true),
+            (json!("acme/shop.git"), false),
+            (json!({ "uid": "9f3c", "slug": "shop" }), false),
+            (json!(8080), false),
+            (json!(7), false),
+            (json!("/projects/7"), false),
+            (json!(""), false),
+            (json!(true), false),
+        ] {
+            let value = values::from_json(&output).unwrap();
+            assert_eq!(identifies(&value, &[&props], &Value::string("7")), is_identifying, "{output}");
+        }
     }
 }

@@ -20,17 +20,16 @@ from scripts.test_http import serve
 # Pulumi reports the creates that it was running when it was killed.
 pytestmark = pytest.mark.warns("pending operations from previous deployment")
 
-# A create waits forever at a step if the file `.STEP-NAME` exists.
+# A create waits at a step while the file `.STEP-NAME` exists.
 CLIENT = """\
 const Props = z.object({ name: z.string(), kind: z.string(), text: z.string() });
 
 async function step(step, { name }) {
   if (exists(`.${step}-reject`)) throw new Error("rejected");
   if (exists(`.${step}-exit`)) Deno.exit(1);
-  if (!exists(`.${step}-${name?.slice(0, 3)}`)) return;
-
-  save(`.waiting-${crypto.randomUUID()}`, {});
-  await new Promise(() => setInterval(() => {}, 1000));
+  const isHeld = () => exists(`.${step}-${name?.slice(0, 3)}`);
+  if (isHeld()) save(`.waiting-${crypto.randomUUID()}`, {});
+  while (isHeld()) await new Promise((resolve) => setTimeout(resolve, 50));
 }
 
 const methods = (newId) => ({
@@ -90,13 +89,19 @@ SCRIPTS = {
 }
 
 STOP = "The object may already exist"
+MISSING = "the server does not return it"
 REFUSAL = "The object already exists"
+SPARED = "was not deleted"
 ADOPTION = "Adopting the existing object"
 
 
 class KillableWorkspace(Workspace):
     # The number of waiting creates at which the next command is killed.
     kills_at = 0
+    # Ends that command, given its process.
+    ending = None
+    # The session of that command, if its providers may still run.
+    paused_session = None
 
     def run(self, command, fault=None):
         if not self.kills_at:
@@ -108,18 +113,28 @@ class KillableWorkspace(Workspace):
             try:
                 wait_until(lambda: len(list(self.directory.glob("server/.waiting-*"))) >= count or process.poll())
                 assert process.poll() is None
-            finally:
-                os.killpg(process.pid, signal.SIGKILL)
+                self.ending(process)
+            except BaseException:
+                kill_group(process)
+                raise
 
         # Pulumi's plugins have their own process groups. A provider ends by itself, but a language host takes minutes.
-        for pid, name in members(process.pid).items():
-            if "pulumi-language" in name:
-                with suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGKILL)
+        send([pid for pid, name in members(process.pid).items() if "pulumi-language" in name], signal.SIGKILL)
 
-        wait_until(lambda: not members(process.pid))
+        if self.paused_session != process.pid:
+            wait_until(lambda: not members(process.pid))
         shutil.rmtree(self.directory / ".pulumi/locks", ignore_errors=True)
         return False, [], "error: killed"
+
+
+def kill_group(process):
+    os.killpg(process.pid, signal.SIGKILL)
+
+
+def send(pids, number):
+    for pid in pids:
+        with suppress(ProcessLookupError):
+            os.kill(pid, number)
 
 
 def wait_until(condition):
@@ -160,10 +175,23 @@ def fault(stack, name):
         file.unlink()
 
 
-def kill(stack, step, count=1, **options):
+def kill(stack, step, count=1, ending=kill_group, **options):
     stack.workspace.kills_at = count
+    stack.workspace.ending = ending
     with fault(stack, step):
         stack.apply(**options)
+
+
+def interrupt(stack, step, times):
+    """Press Ctrl-C while a create waits, and then let the create return."""
+
+    def ending(process):
+        for _ in range(times):
+            os.killpg(process.pid, signal.SIGINT)
+            time.sleep(0.4)
+        path(stack, f"server/.{step}").unlink()
+
+    kill(stack, step, ending=ending)
 
 
 @contextmanager
@@ -212,6 +240,7 @@ def props_may_be_unknown_in_the_plan(stack):
     stack.forget()
     path(stack, "server/parent").unlink()
 
+    refused(stack.apply(), STOP, MISSING)
     stack.apply().check()
     converged(stack)
 
@@ -327,10 +356,79 @@ def rejected_create_is_repeated(stack):
     converged(stack)
 
 
-def object_deleted_by_hand_is_created(stack):
+def object_deleted_by_hand_stops_once(stack):
     stack.items = {"thing": item("anonymous")}
     kill(stack, "reported-one")
     path(stack, f"server/{next(iter(objects(stack)))}").unlink()
+
+    refused(stack.apply(), STOP, MISSING)
+    stack.apply().check()
+    converged(stack)
+    assert not any(file.suffix != ".lock" for file in path(stack, "cache/creates").iterdir())
+
+
+def object_that_appears_late_is_adopted(stack):
+    stack.items = {"thing": item("anonymous")}
+    kill(stack, "reported-one")
+    (late,) = objects(stack)
+    hidden = path(stack, f"server/{late}").rename(path(stack, "hidden"))
+
+    refused(stack.apply(), STOP, MISSING, late)
+    hidden.rename(path(stack, f"server/{late}"))
+
+    stack.apply().check()
+    assert stack.ids() == {"thing": late}
+
+
+def record_outlives_an_outage(stack):
+    stack.items = {"thing": item("anonymous")}
+    kill(stack, "reported-one")
+
+    with fault(stack, "read-reject"):
+        refused(stack.apply(), STOP, "reading it failed", "rejected")
+        path(stack, "server/.request-reject").touch()
+        assert STOP not in printed(stack.apply())
+
+    stack.apply().check()
+    converged(stack)
+
+
+def first_interrupt_keeps_the_object(stack):
+    stack.items = {"thing": item("anonymous")}
+    interrupt(stack, "response-one", times=1)
+    created = objects(stack).keys()
+
+    stack.apply(refresh=False).check()
+    assert objects(stack).keys() == created
+
+    stack.destroy().check()
+    stack.apply().check()
+    converged(stack)
+
+
+def second_interrupt_duplicates_nothing(stack):
+    stack.items = {"thing": item("anonymous")}
+    interrupt(stack, "response-one", times=2)
+    created = objects(stack).keys()
+
+    # The timing decides whether the tool has stored the object.
+    retry = stack.apply()
+    assert retry.ok or STOP in printed(retry)
+    assert objects(stack).keys() == created
+
+
+def provider_of_a_killed_tool_stops_the_retry(stack):
+    def pause_all_but_the_tool(process):
+        stack.workspace.paused_session = process.pid
+        send(members(process.pid), signal.SIGSTOP)
+        process.kill()
+
+    stack.items = {"thing": item("anonymous")}
+    kill(stack, "reported-one", ending=pause_all_but_the_tool)
+    try:
+        refused(stack.apply(), STOP, "is still running")
+    finally:
+        send(members(stack.workspace.paused_session), signal.SIGCONT)
 
     stack.apply().check()
     converged(stack)
@@ -421,6 +519,35 @@ def replacement_that_overwrites_keeps_the_object(stack):
     converged(stack)
 
 
+def plan_from_another_machine_keeps_the_object(stack):
+    stack.items = {"blob": item("careless", creates_first=True)}
+    stack.apply().check()
+
+    stack.items = {"blob": item("careless", kind="final", creates_first=True)}
+    with variables(stack, DENOBRIDGE_CACHE=str(path(stack, "planner"))):
+        stack.save_plan().check()
+
+    outcome = stack.apply_saved_plan().check()
+    assert stack.is_pulumi or SPARED in printed(outcome)
+    assert objects(stack)["one"]["props"]["kind"] == "final"
+    converged(stack)
+
+
+def delete_fails_if_no_read_shows_its_object(stack):
+    stack.items = {"blob": item("careless", creates_first=True)}
+    stack.apply().check()
+
+    stack.items = {"blob": item("careless", kind="final", creates_first=True)}
+    with variables(stack, DENOBRIDGE_CACHE=str(path(stack, "planner"))):
+        stack.save_plan().check()
+
+    # Pulumi keeps the old object of a replacement that has the same ID, and needs no read.
+    with fault(stack, "read-reject"):
+        outcome = stack.apply_saved_plan()
+    assert stack.is_pulumi or "may belong to another resource" in printed(outcome)
+    assert objects(stack).keys() == {"one"}
+
+
 def tainted_replacement_that_overwrites_keeps_the_object(stack):
     stack.items = {"blob": item("careless", creates_first=True)}
     with fault(stack, "reported-reject"):
@@ -473,7 +600,12 @@ TABLE = {
     generated_values_stop_once: [],
     failed_adoption_keeps_the_record: [ADOPTION],
     rejected_create_is_repeated: [],
-    object_deleted_by_hand_is_created: [],
+    object_deleted_by_hand_stops_once: [],
+    object_that_appears_late_is_adopted: [ADOPTION],
+    record_outlives_an_outage: [ADOPTION],
+    first_interrupt_keeps_the_object: [],
+    second_interrupt_duplicates_nothing: [ADOPTION],
+    provider_of_a_killed_tool_stops_the_retry: [ADOPTION],
     object_edited_by_hand_is_not_adopted: [],
     equal_object_of_someone_else_is_refused: [],
     other_workspace_takes_nothing: [ADOPTION],
@@ -481,6 +613,8 @@ TABLE = {
     unwritable_record_fails_nothing: ["Failed to record a create"],
     record_holds_no_value: [],
     replacement_that_overwrites_keeps_the_object: [],
+    plan_from_another_machine_keeps_the_object: [SPARED],
+    delete_fails_if_no_read_shows_its_object: [],
     tainted_replacement_that_overwrites_keeps_the_object: [],
     planned_replacement_of_a_deleted_object_is_created: [],
     twin_that_overwrites_is_not_stored: [],

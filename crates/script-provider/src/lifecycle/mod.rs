@@ -28,6 +28,7 @@ use denobridge_core::{Diagnostic, Diagnostics, Severity};
 use denobridge_framework::erased::{Delete, Read, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 
+use self::recovery::Comparison;
 use crate::client::diagnostics::append_note;
 use crate::client::{Script, ScriptMethod, attribute};
 
@@ -59,11 +60,23 @@ pub(crate) async fn update(context: &Context, script: &Script, request: Update<'
     error_context.annotate_outcome(outcome)
 }
 
-pub(crate) async fn delete(context: &Context, script: &Script, request: Delete<'_>) -> Diagnostics {
-    recovery::forget_records(context, script, &request.prior);
-
+/// Deletes an object, unless a create of this run has returned it. `compare` receives the object that `read` returns,
+/// and a created one.
+pub(crate) async fn delete<F: Future<Output = Result<Comparison, Diagnostics>>>(
+    context: &Context,
+    script: &Script,
+    request: Delete<'_>,
+    compare: impl Fn(Value, Value) -> F,
+) -> Diagnostics {
     let prior = request.prior.clone();
     let error_context = ErrorContext::from_state(&prior);
+
+    let stored = defaults::with_stored_defaults(&prior, request.private);
+    match recovery::check_delete(context, script, &stored, compare).await {
+        Ok(None) => recovery::forget_records(context, script, &prior),
+        Ok(Some(warning)) => return warning.into(),
+        Err(errors) => return errors,
+    }
 
     let diagnostics = defaults::delete(context, script, request).await.unwrap_or_else(Into::into);
     if !diagnostics.has_errors() {

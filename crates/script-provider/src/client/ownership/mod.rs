@@ -81,6 +81,8 @@ pub(crate) struct Ownership {
     claims: Mutex<HashMap<(PathBuf, String), Claim>>,
     /// The objects that scripts with `read` have created, by script and ID.
     created: Mutex<HashMap<(PathBuf, String), Vec<Value>>>,
+    /// The objects that creates have returned without an error, by script and ID. No delete may remove them.
+    finished: Mutex<HashMap<(PathBuf, String), Vec<Value>>>,
     /// The scripts that were reported as unable to find objects.
     warned: Mutex<HashSet<String>>,
     /// Each running create holds a read lock.
@@ -96,6 +98,7 @@ impl Ownership {
             stored: OnceCell::new(),
             claims: Mutex::default(),
             created: Mutex::default(),
+            finished: Mutex::default(),
             warned: Mutex::default(),
             creates: RwLock::default(),
         }
@@ -200,6 +203,21 @@ impl Ownership {
         objects.insert(0, object.clone());
         objects.truncate(MAX_COMPARED);
         earlier
+    }
+
+    /// Records an object that a create has returned without an error. `try` and `check` delete their own objects.
+    pub(crate) fn record_finished(&self, script: &Script, id: &str, object: &Value) {
+        if !self.lacks_host() {
+            self.finished.lock().entry(key(script, id)).or_default().push(object.clone());
+        }
+    }
+
+    /// Returns the objects of [`record_finished`](Self::record_finished) that have this ID.
+    pub(crate) fn finished_objects(&self, script: &Script, id: &str) -> Vec<Value> {
+        let finished = self.finished.lock();
+
+        // The key needs the file system, and most runs that delete create nothing.
+        if finished.is_empty() { Vec::new() } else { finished.get(&key(script, id)).cloned().unwrap_or_default() }
     }
 
     /// Records that a plan announces an adoption. Returns `false` if another resource was first.

@@ -1,7 +1,8 @@
 //! The private files in which creates are recorded, so that the next run learns of an interrupted one.
 //!
 //! A record is named `SCOPE.CONFIGURED.SENT.PROCESS.NUMBER`. Each line is a whole [`Entry`], and the last valid one counts. A
-//! process holds a lock on `PROCESS.lock` while it runs. No file holds a prop or an output.
+//! process holds a lock on `PROCESS.lock` while it runs. That file has its ID and its tool's.
+//! No file holds a prop or an output.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write as _};
@@ -112,7 +113,7 @@ pub(crate) struct Records {
     process: String,
     /// The ID of the tool's process.
     tool: Option<u32>,
-    lock: OnceLock<File>,
+    lock: Mutex<Option<File>>,
     count: AtomicU64,
     /// The records of other processes that were there at first use.
     earlier: OnceLock<Mutex<Vec<Record>>>,
@@ -136,7 +137,7 @@ impl Records {
             dir,
             process: hex::encode(rand::random::<[u8; 8]>()),
             tool: inspect::parent_id(),
-            lock: OnceLock::new(),
+            lock: Mutex::default(),
             count: AtomicU64::new(0),
             earlier: OnceLock::new(),
             answered: Mutex::default(),
@@ -151,7 +152,7 @@ impl Records {
         record.save(false).map(|()| record)
     }
 
-    /// Remembers that the tool has received a record's ID.
+    /// Remembers that the tool has received a record's ID, and stores it unless it is killed.
     pub(crate) fn add_answered(&self, record: Record) {
         self.answered.lock().push(record);
     }
@@ -178,14 +179,30 @@ impl Records {
 
     /// Returns the records that ended processes have left for a key. Those with an unanswered ID come first.
     pub(crate) fn interrupted(&self, key: &RecordKey) -> Vec<Record> {
-        let mut records = self.earlier().lock().clone();
-        records.retain(|record| (record.part(0), record.part(1)) == (&key.scope, &key.configured));
+        let mut records = self.matching(key);
         records.retain(|record| self.has_ended(record));
 
         // The process may have written more since the first look.
         let mut records: Vec<_> = records.into_iter().filter_map(|record| Record::load(record.path)).collect();
         records.sort_by_key(|record| (record.entry.id.is_none(), record.entry.answered));
         records
+    }
+
+    /// Returns the ID of a process that still has a record for `key`, although its tool has been killed.
+    pub(crate) fn find_orphan(&self, key: &RecordKey) -> Option<u32> {
+        self.matching(key).iter().filter(|record| !self.has_ended(record)).find_map(|record| {
+            let owners = fs::read_to_string(lock_path(self.dir.as_ref()?, record.part(3))).ok()?;
+            let (process, tool) = owners.split_once(' ')?;
+
+            // Another provider configuration of this run has the same tool.
+            let is_orphan = inspect::start_time(tool.parse().ok()?).is_none();
+            process.parse().ok().filter(|_| is_orphan)
+        })
+    }
+
+    fn matching(&self, key: &RecordKey) -> Vec<Record> {
+        let is_match = |record: &&Record| (record.part(0), record.part(1)) == (&key.scope, &key.configured);
+        self.earlier().lock().iter().filter(is_match).cloned().collect()
     }
 
     /// Takes a record over for one create. Returns `None` if another create was first.
@@ -213,7 +230,7 @@ impl Records {
 
     /// Lets other processes use the remaining records. No create may run afterwards.
     pub(crate) fn release(&self) {
-        if let Some(dir) = self.dir.as_ref().filter(|_| self.lock.get().is_some()) {
+        if let Some(dir) = self.dir.as_ref().filter(|_| self.lock.lock().is_some()) {
             // A file that remains expires.
             let _ = fs::remove_file(lock_path(dir, &self.process));
         }
@@ -230,10 +247,14 @@ impl Records {
         self.earlier();
 
         let dir = create_folder(self.dir.as_deref())?;
-        if self.lock.get().is_none() {
-            let file = File::options().append(true).read(true).create(true).open(lock_path(dir, &self.process))?;
+        let mut lock = self.lock.lock();
+        if lock.is_none() {
+            let mut file = File::options().append(true).read(true).create(true).open(lock_path(dir, &self.process))?;
+            if let Some(tool) = self.tool {
+                write!(file, "{} {tool}", std::process::id())?;
+            }
             file.lock_shared()?;
-            self.lock.get_or_init(|| file);
+            *lock = Some(file);
         }
 
         let number = self.count.fetch_add(1, Ordering::Relaxed);
@@ -311,6 +332,22 @@ mod tests {
         let found = second.interrupted(&key("a")).pop().unwrap();
         assert_eq!(found.entry.id.as_deref(), Some("7"));
         assert!(second.claim(&key("a"), found.clone()).is_some() && second.claim(&key("a"), found).is_none());
+    }
+
+    #[test]
+    fn only_a_process_without_its_tool_is_an_orphan() {
+        let dir = tempfile::tempdir().unwrap();
+        let open = || Records::in_folder(Some(dir.path().to_owned()));
+
+        let orphan = Records { tool: Some(u32::MAX), ..open() };
+        orphan.begin(&key("a")).unwrap();
+        assert_eq!([key("a"), key("b")].map(|key| open().find_orphan(&key)), [Some(std::process::id()), None]);
+
+        // A record that another alias has claimed no longer belongs to the killed tool.
+        orphan.release();
+        let alias = open();
+        alias.claim(&key("a"), alias.interrupted(&key("a")).remove(0)).unwrap();
+        assert_eq!(open().find_orphan(&key("a")), None);
     }
 
     #[test]

@@ -97,7 +97,10 @@ impl ErasedResource for ScriptResource {
         }
 
         match script::of_resource(context, ScriptMethod::Delete, &request.prior) {
-            Ok(script) => lifecycle::delete(context, &script, request).await,
+            Ok(script) => {
+                let compare = |found, created| async move { compare(found, &created).await };
+                lifecycle::delete(context, &script, request, compare).await
+            }
             Err(error) => error.into(),
         }
     }

@@ -2,7 +2,7 @@
 
 use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::url::redact_urls;
-use denobridge_core::{Call, Diagnostic};
+use denobridge_core::{Call, Diagnostic, Diagnostics};
 use denobridge_hosts::tool::Tool;
 use denobridge_process::shell;
 use serde_json::json;
@@ -11,6 +11,7 @@ use super::resume::INTERRUPTED;
 use super::{ADOPT_VARIABLE, Comparison, EXISTS_SUMMARY};
 use crate::client::Script;
 
+const MAY_EXIST_SUMMARY: &str = "The object may already exist";
 const REFUSAL_SUMMARY: &str = "Failed to adopt the existing object";
 
 /// The hint for a create that ended without a response, in a script without `find`.
@@ -69,17 +70,45 @@ pub(super) fn lost_error(script: &Script, id: &str, is_recorded: bool) -> Diagno
     exists_error(message, hint)
 }
 
-/// Returns the error that stops a create once, because an interrupted one may have made its object.
-pub(super) fn interrupted_error(script: &Script, id: Option<&str>, loses_outputs: bool) -> Diagnostic {
-    let (problem, fix) = match id {
-        Some(id) if loses_outputs => (
+/// The reason why a create does not adopt the object of a record.
+pub(super) enum Doubt {
+    /// Nothing proves that the object belongs to this resource.
+    Unproven,
+    /// Only the response to its create had some of its outputs.
+    Incomplete,
+    /// `read` does not find it.
+    Missing,
+    /// `read` fails with these errors.
+    Unreadable(Diagnostics),
+}
+
+/// Returns the errors that stop a create once, because an interrupted one may have made its object.
+pub(super) fn interrupted_errors(script: &Script, id: Option<&str>, doubt: Doubt) -> Diagnostics {
+    let (problem, fix) = match (id, &doubt) {
+        (Some(id), Doubt::Missing) => (
+            format!(
+                "An interrupted run created the object {id:?} with these props, but the server does not return it."
+            ),
+            format!(
+                "if the object was deleted, run again. If it is not visible yet, or belongs to another provider \
+                 configuration, wait until it can be read, and run once with {ADOPT_VARIABLE}={INTERRUPTED}"
+            ),
+        ),
+        (Some(id), Doubt::Unreadable(_)) => (
+            format!("An interrupted run created the object {id:?} with these props, but reading it failed."),
+            format!(
+                "fix the cause of the failed read, and run once with {ADOPT_VARIABLE}={INTERRUPTED}. If the object was \
+                 deleted, run again"
+            ),
+        ),
+        (Some(id), Doubt::Incomplete) => (
             format!("An interrupted run created the object {id:?} with these props, and lost its unreadable outputs."),
             format!(
                 "if no other project manages the object, delete it. To keep it without those outputs, {}",
                 import_step(script, id)
             ),
         ),
-        Some(id) => (
+        (Some(id), Doubt::Unproven) => (
             format!("An interrupted run created the object {id:?} with these props, but the state lacks it."),
             format!(
                 "if no other project manages the object, adopt it by running once with {ADOPT_VARIABLE}={INTERRUPTED}. \
@@ -87,14 +116,46 @@ pub(super) fn interrupted_error(script: &Script, id: Option<&str>, loses_outputs
                 import_step(script, id)
             ),
         ),
-        None => (
+        (None, _) => (
             "An earlier create with these props ended without an ID.".to_owned(),
             "look for the object on the server. If it exists, import or delete it".to_owned(),
         ),
     };
 
     let message = format!("{problem} This run created nothing, but the next run creates a new object.");
-    Diagnostic::error("The object may already exist", Hinted::new(message).or_hint(fix).spaced())
+    let mut errors =
+        Diagnostics::from(Diagnostic::error(MAY_EXIST_SUMMARY, Hinted::new(message).or_hint(fix).spaced()));
+
+    if let Doubt::Unreadable(causes) = doubt {
+        errors.extend(causes);
+    }
+    errors
+}
+
+pub(super) fn orphan_error(process: u32) -> Diagnostic {
+    let message = "The provider of a killed run is still running, and may be creating an object with these props. This \
+                   run created nothing.";
+    let hint = format!("wait until the process {process} has exited, or terminate it. Then run again");
+    Diagnostic::error(MAY_EXIST_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
+}
+
+/// Terraform shows only one of several warnings with the same summary, so the summary has the ID.
+pub(super) fn skipped_delete_warning(id: &str) -> Diagnostic {
+    let message = "A create of this run returned the same object, so the delete would have removed the object of that \
+                   resource. The object was overwritten instead of recreated.";
+    let hint = "to recreate such an object, let its replacement delete first. To rename its resource, add a `moved` \
+                block or an alias";
+    Diagnostic::warning(format!("The object {id:?} was not deleted"), Hinted::new(message).or_hint(hint).spaced())
+}
+
+pub(super) fn unchecked_delete_error(id: &str) -> Diagnostic {
+    let message = format!(
+        "A create of this run also returned the ID {id:?}, and the read that tells the two objects apart failed. \
+         Nothing was deleted."
+    );
+    let hint = "check the server before you run again, because the next run deletes the object. If the old and the new \
+                resource have the same object, remove the old entry from the state";
+    Diagnostic::error("The object may belong to another resource", Hinted::new(message).or_hint(hint).spaced())
 }
 
 /// Terraform shows only one of several warnings with the same summary, so the summary has the ID.

@@ -24,6 +24,7 @@ use denobridge_framework::erased::{Create, Update};
 use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData};
 use denobridge_hosts::tool::Tool;
 
+use self::recording::Ending;
 use self::resume::{Resumption, Subject};
 use self::search::{Found, Match, search};
 use super::apply::Attempt;
@@ -34,7 +35,7 @@ use crate::client::ownership::{Claim, Owner};
 use crate::client::{Script, ScriptMethod, ZOD_ISSUE_SUMMARY, attribute};
 
 pub(crate) use messages::may_adopt_warning;
-pub(crate) use overwrite::Restore;
+pub(crate) use overwrite::{Restore, check_delete};
 pub(crate) use search::{Comparison, UnreadableProp};
 
 pub(crate) const ADOPT_VARIABLE: &str = "DENOBRIDGE_ADOPT";
@@ -309,7 +310,13 @@ async fn try_create<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Dia
 
     if let Some(recording) = recording {
         let id = outcome.state.as_ref().and_then(|object| attribute(object, "id").as_str());
-        warnings.extend(recording.finish(id, is_uncertain).await);
+        let ending = match id {
+            Some(id) if context.call().cancellation().is_cancelled() => Ending::Cancelled(id),
+            Some(id) => Ending::Answered(id),
+            None if is_uncertain => Ending::Uncertain,
+            None => Ending::Failed,
+        };
+        warnings.extend(recording.finish(ending).await);
     }
 
     // The script knows neither the owner of an existing object nor the name of its own type.
@@ -408,6 +415,11 @@ async fn create_new<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Dia
             attempt.outcome.state = None;
             attempt.outcome.diagnostics.push(error);
         }
+    }
+
+    if subject.lifecycle.reads && subject.lifecycle.deletes && !attempt.outcome.diagnostics.has_errors() {
+        let props = attribute(subject.planned, "props").clone();
+        ownership.record_finished(script, id, &object.clone().with_attribute("props", props));
     }
     attempt
 }

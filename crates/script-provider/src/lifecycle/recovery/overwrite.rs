@@ -1,4 +1,4 @@
-//! Notices a create that has overwritten the object of another entry.
+//! Notices a create that has overwritten the object of another entry: after the create, and before that entry's delete.
 //!
 //! Both entries would then have one object, and the delete of either would remove it. Equal IDs alone prove nothing,
 //! because a script may use a constant ID, or one name in two regions.
@@ -7,14 +7,14 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::lifecycle::Finds;
-use denobridge_framework::PrivateData;
 use denobridge_framework::erased::Read;
+use denobridge_framework::{Context, PrivateData};
 use serde_json::Value as Json;
 
 use super::resume::Subject;
 use super::search::needs_replacement;
 use super::{Comparison, messages};
-use crate::client::attribute;
+use crate::client::{Script, attribute};
 use crate::lifecycle::object::STATE_ATTRIBUTES;
 use crate::lifecycle::read::read;
 
@@ -62,24 +62,10 @@ impl<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>> Sub
 
     /// Returns `true` if a read of `other` returns the props of the new `object`. A failed read shows nothing.
     async fn is_overwritten(&self, other: &Value, object: &Value) -> bool {
-        let request = Read { state: other.clone(), private: &mut PrivateData::default() };
-        let outcome = read(self.context, self.script, request).await.ok();
-        let Some(current) = outcome.and_then(|outcome| outcome.state) else { return false };
+        let Ok(Some(current)) = read_current(self.context, self.script, other).await else { return false };
         let Ok(comparison) = (self.compare)(current.clone()).await else { return false };
 
-        let plain = |object: &Value, name| attribute(object, name).clone().without_marks_deep();
-        let [stored, planned] = [other, self.planned].map(|object| plain(object, "props"));
-
-        // No read returns an unreadable prop, so a difference in one can mean another object.
-        let is_equal = |name: &str| same_value(attribute(&stored, name), attribute(&planned, name));
-        if !comparison.changed.is_empty() || !comparison.unreadable.iter().all(|prop| is_equal(&prop.script_name)) {
-            return false;
-        }
-
-        // If the read has not changed, it is only evidence if nothing tells the two objects apart.
-        let is_same = |left, right, name| same_value(&plain(left, name), &plain(right, name));
-        let has_same_values = STATE_ATTRIBUTES.into_iter().chain(["props"]).all(|name| is_same(&current, object, name));
-        has_same_values || !is_same(&current, other, "props")
+        Observation { stored: other, current: &current }.shows(object, self.planned, &comparison)
     }
 
     /// Returns `true` if `other` has the same replacing props, or `None` if the comparison fails.
@@ -88,5 +74,63 @@ impl<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>> Sub
         let can_update = self.lifecycle.updates || comparison.changed.is_empty();
 
         Some(can_update && !needs_replacement(self.context, self.script, other, &comparison, self.planned).await.ok()?)
+    }
+}
+
+/// Returns a warning if the delete of `stored` must be skipped, because a create of this run has returned its object.
+/// `compare` receives the object that `read` returns, and the created one.
+pub(crate) async fn check_delete<F: Future<Output = Result<Comparison, Diagnostics>>>(
+    context: &Context,
+    script: &Script,
+    stored: &Value,
+    compare: impl Fn(Value, Value) -> F,
+) -> Result<Option<Diagnostic>, Diagnostics> {
+    let Some(id) = attribute(stored, "id").as_str() else { return Ok(None) };
+    let created = script.runner.ownership.finished_objects(script, id);
+    if created.is_empty() {
+        return Ok(None);
+    }
+
+    let explain = |errors| Diagnostics::from_iter([messages::unchecked_delete_error(id)].into_iter().chain(errors));
+    let Some(current) = read_current(context, script, stored).await.map_err(explain)? else { return Ok(None) };
+
+    for object in created {
+        let comparison = compare(current.clone(), object.clone()).await.map_err(explain)?;
+        if (Observation { stored, current: &current }).shows(&object, &object, &comparison) {
+            return Ok(Some(messages::skipped_delete_warning(id)));
+        }
+    }
+    Ok(None)
+}
+
+/// Reads the object of an entry. Returns `None` if it is missing.
+async fn read_current(context: &Context, script: &Script, stored: &Value) -> Result<Option<Value>, Diagnostics> {
+    let outcome = read(context, script, Read { state: stored.clone(), private: &mut PrivateData::default() }).await?;
+    if outcome.diagnostics.has_errors() { Err(outcome.diagnostics) } else { Ok(outcome.state) }
+}
+
+/// The object of an entry, as it is stored and as `read` returns it.
+struct Observation<'o> {
+    stored: &'o Value,
+    current: &'o Value,
+}
+
+impl Observation<'_> {
+    /// Returns `true` if the read has returned the new `object`. `comparison` is that of the read with `planned`.
+    fn shows(&self, object: &Value, planned: &Value, comparison: &Comparison) -> bool {
+        let Self { stored, current } = *self;
+        let plain = |object: &Value, name| attribute(object, name).clone().without_marks_deep();
+        let [stored_props, planned_props] = [stored, planned].map(|object| plain(object, "props"));
+
+        // No read returns an unreadable prop, so a difference in one can mean another object.
+        let is_equal = |name: &str| same_value(attribute(&stored_props, name), attribute(&planned_props, name));
+        if !comparison.changed.is_empty() || !comparison.unreadable.iter().all(|prop| is_equal(&prop.script_name)) {
+            return false;
+        }
+
+        // If the read has not changed, it is only evidence if nothing tells the two objects apart.
+        let is_same = |left, right, name| same_value(&plain(left, name), &plain(right, name));
+        let has_same_values = STATE_ATTRIBUTES.into_iter().chain(["props"]).all(|name| is_same(current, object, name));
+        has_same_values || !is_same(current, stored, "props")
     }
 }

@@ -1,13 +1,15 @@
 //! Decides what a create does about the records of interrupted creates with the same props.
 
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
-use denobridge_core::Diagnostics;
 use denobridge_core::cty::Value;
+use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::lifecycle::{Finds, Lifecycle};
 use denobridge_framework::Context;
 use denobridge_hosts::tool::Tool;
 
+use super::messages::Doubt;
 use super::recording::Recording;
 use super::search::{Found, Match, inspect, search};
 use super::{Comparison, ensure_adoptable, messages};
@@ -18,6 +20,10 @@ use crate::lifecycle::object::props_json;
 
 /// The entry of `DENOBRIDGE_ADOPT` that stands for the objects of all recorded creates.
 pub(super) const INTERRUPTED: &str = "interrupted";
+
+/// How long to wait for the provider of a killed tool, which ends by itself after about six seconds.
+const ORPHAN_TIMEOUT: Duration = Duration::from_secs(10);
+const ORPHAN_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A create whose props are known.
 pub(super) struct Subject<'s, C> {
@@ -40,12 +46,10 @@ pub(super) struct Resumption {
 
 /// The meaning of a record for a create.
 enum Verdict {
-    /// The object is gone, or the state has it.
+    /// The state has the object.
     Obsolete,
-    /// An object may exist, but nothing proves that it belongs to this resource.
-    Doubtful,
-    /// The object exists, but only the response to its create had some of its outputs.
-    Incomplete,
+    /// An object may exist, but cannot be adopted.
+    Doubtful(Doubt),
     Adoptable(Box<Match>),
 }
 
@@ -94,39 +98,63 @@ impl<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>> Sub
         let Some(key) = self.key() else { return Ok(Resumption::default()) };
         let ownership = &self.script.runner.ownership;
         let records = &ownership.records;
-        let proceed = |found, earlier| {
-            Ok(Resumption { found, recording: Some(Recording::new(Arc::clone(records), key.clone(), earlier)) })
+        let proceed = |found, earlier, told| {
+            Ok(Resumption { found, recording: Some(Recording::new(Arc::clone(records), key.clone(), earlier, told)) })
         };
 
+        // A script without `delete` never owns an object.
+        if self.lifecycle.deletes {
+            self.wait_for_orphan(&key).await?;
+        }
+
+        let mut told = Vec::new();
         for record in records.interrupted(&key) {
             let has_same_props = record.has_props_of(&key);
             let Some(record) = records.claim(&key, record) else { continue };
 
-            let verdict = self.examine(&record).await?;
-            let loses_outputs = matches!(verdict, Verdict::Incomplete);
-
-            match verdict {
-                Verdict::Adoptable(found) => return proceed(Some(found), Some(record)),
+            match self.examine(&record).await? {
+                Verdict::Adoptable(found) => return proceed(Some(found), Some(record), Vec::new()),
                 Verdict::Obsolete => record.remove(),
-                // A script without `delete` never owns an object.
                 _ if !self.lifecycle.deletes || self.would_refuse(&record, has_same_props).await => {
-                    return proceed(None, Some(record));
+                    return proceed(None, Some(record), told);
                 }
-                _ if !record.entry.told => {
-                    let error = messages::interrupted_error(self.script, record.entry.id.as_deref(), loses_outputs);
-
-                    // Pulumi may kill a plugin instead of ending it. Terraform prints no error before its end.
-                    if ownership.tool() == Tool::Pulumi {
-                        record.mark_told()
-                    } else {
-                        records.add_stopped(record)
-                    }
-                    return Err(error.into());
-                }
-                _ => record.remove(),
+                Verdict::Doubtful(doubt) if !record.entry.told => return Err(self.stop_once(record, doubt)),
+                Verdict::Doubtful(_) => told.push(record),
             }
         }
-        proceed(None, None)
+        proceed(None, None, told)
+    }
+
+    /// Waits while the provider of a killed tool has an equal create, whose record it may still change.
+    async fn wait_for_orphan(&self, key: &RecordKey) -> Result<(), Diagnostic> {
+        let deadline = Instant::now() + ORPHAN_TIMEOUT;
+
+        while let Some(process) = self.script.runner.ownership.records.find_orphan(key) {
+            if Instant::now() >= deadline || self.context.call().cancellation().is_cancelled() {
+                return Err(messages::orphan_error(process));
+            }
+            tokio::time::sleep(ORPHAN_POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    /// Returns the errors that stop this run for a record, and lets the next run proceed.
+    fn stop_once(&self, record: Record, doubt: Doubt) -> Diagnostics {
+        let ownership = &self.script.runner.ownership;
+        let errors = messages::interrupted_errors(self.script, record.entry.id.as_deref(), doubt);
+
+        // The user may not see the errors of an interrupted run.
+        if self.context.call().cancellation().is_cancelled() {
+            return errors;
+        }
+
+        // Pulumi may kill a plugin instead of ending it. Terraform prints no error before its end.
+        if ownership.tool() == Tool::Pulumi {
+            record.mark_told();
+        } else {
+            ownership.records.add_stopped(record);
+        }
+        errors
     }
 
     /// Returns `true` if the script's own test for an existing object covers that of the record.
@@ -152,36 +180,41 @@ impl<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>> Sub
         let found = match &record.entry.id {
             Some(id) => inspect(context, script, id.clone(), planned, compare).await,
             None if is_requested && lifecycle.finds != Finds::Never => self.search().await,
-            None => return Ok(Verdict::Doubtful),
+            None => return Ok(Verdict::Doubtful(Doubt::Unproven)),
         };
-        let (id, found) = match (found, &record.entry.id) {
-            (Ok(Found::Nothing), Some(_)) => return Ok(Verdict::Obsolete),
-            (Ok(Found::Match(found)), _) => (found.id.clone(), Ok(found)),
-            (Ok(Found::Different(id)), Some(_)) => {
-                let refusal = messages::refusal(&id, "it differs in a prop that forces replacement");
-                (id, Err(refusal.into()))
-            }
-            (Err(errors), Some(id)) => (id.clone(), Err(errors)),
-            (_, None) => return Ok(Verdict::Doubtful),
+        let id = match (&found, &record.entry.id) {
+            (_, Some(id)) => id,
+            (Ok(Found::Match(found)), None) => &found.id,
+            (_, None) => return Ok(Verdict::Doubtful(Doubt::Unproven)),
         };
 
-        let found = match script.runner.ownership.current_owner(context.call(), script, &id).await {
-            Ok(Owner::Nobody) => found,
+        match script.runner.ownership.current_owner(context.call(), script, id).await {
+            Ok(Owner::Nobody) => {}
             Ok(_) => return Ok(Verdict::Obsolete),
-            Err(reason) => Err(messages::unreadable_state_error(script, &id, reason).into()),
+            Err(reason) if is_requested => return Err(messages::unreadable_state_error(script, id, reason).into()),
+            Err(_) => return Ok(Verdict::Doubtful(Doubt::Unproven)),
+        }
+
+        let doubt = match found {
+            // A new object may not be visible yet, or may belong to another account.
+            Ok(Found::Nothing) => Doubt::Missing,
+            Ok(Found::Match(found)) if is_requested => {
+                ensure_adoptable(&found, config, lifecycle)?;
+                return Ok(Verdict::Adoptable(found));
+            }
+            Ok(Found::Different(id)) if is_requested => {
+                return Err(messages::refusal(&id, "it differs in a prop that forces replacement").into());
+            }
+            Err(errors) if is_requested => return Err(errors),
+            Err(errors) => Doubt::Unreadable(errors),
+            Ok(Found::Match(found)) if found.comparison.loses_outputs => Doubt::Incomplete,
+            Ok(Found::Match(found))
+                if lifecycle.updates && !record.entry.answered && found.comparison.changed.is_empty() =>
+            {
+                return Ok(Verdict::Adoptable(found));
+            }
+            Ok(Found::Match(_) | Found::Different(_)) => Doubt::Unproven,
         };
-        if is_requested {
-            let found = found?;
-            ensure_adoptable(&found, config, lifecycle)?;
-            return Ok(Verdict::Adoptable(found));
-        }
-        let Ok(found) = found else { return Ok(Verdict::Doubtful) };
-
-        if found.comparison.loses_outputs {
-            return Ok(Verdict::Incomplete);
-        }
-
-        let is_proven = !record.entry.answered && found.comparison.changed.is_empty();
-        Ok(if lifecycle.updates && is_proven { Verdict::Adoptable(found) } else { Verdict::Doubtful })
+        Ok(Verdict::Doubtful(doubt))
     }
 }

@@ -190,7 +190,8 @@ impl ErasedResource for TypedResource {
         };
         let private = &private;
         let delete = |context| async move {
-            let diagnostics = lifecycle::delete(&context, &script, Delete { prior, private }).await;
+            let compare = |found, created| self.compare_created(&context, created, found);
+            let diagnostics = lifecycle::delete(&context, &script, Delete { prior, private }, compare).await;
             Outcome { state: None, diagnostics }
         };
 

@@ -11,6 +11,7 @@ use super::super::layout::OmittedProps;
 use super::change::ObjectChange;
 use super::{TypedResource, attribute};
 use crate::client::ScriptMethod;
+use crate::lifecycle::object::STATE_ATTRIBUTES;
 use crate::lifecycle::recovery::{self, Comparison, UnreadableProp};
 use crate::package::rules::{Comparator, SchemaNode, merge_remote, strip_pending_fields, with_static_defaults};
 
@@ -97,6 +98,21 @@ impl TypedResource {
 
         let changed = changed.iter().map(ToString::to_string).collect();
         Ok(Comparison { props, is_replaced, changed, unreadable, loses_outputs })
+    }
+
+    /// Like [`compare_found`](Self::compare_found), for an object that a create has returned.
+    pub(super) async fn compare_created(
+        &self,
+        context: &Context,
+        created: Value,
+        found: Value,
+    ) -> Result<Comparison, Diagnostics> {
+        let null = Value::null(Type::Dynamic);
+        let without_outputs = STATE_ATTRIBUTES.iter().fold(created, |it, name| it.with_attribute(*name, null.clone()));
+
+        let config = self.to_attributes(&without_outputs);
+        let change = self.object_change(&config, &null, &config, &PrivateData::default());
+        self.compare_found(context, &config, &config, &change, found).await
     }
 
     /// Returns `true` if an adopted `object` lacks a required output that no later read can supply.

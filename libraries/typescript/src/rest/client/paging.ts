@@ -41,6 +41,8 @@ export interface Listing {
    * Whether the caller concludes that an object is missing if it is not listed.
    */
   provesAbsence?: boolean;
+  /** Receives the size of the collection from each page that reports it. */
+  onTotal?(total: number): void;
 }
 
 /** What has been received so far. */
@@ -107,8 +109,7 @@ async function* iterateNumberedPages(listing: Listing): AsyncGenerator<Json> {
     seenPages.add(content);
 
     yield* pageItems;
-    progress.pagesRead++;
-    progress.itemsRead += pageItems.length;
+    countPage(listing, progress, response, pageItems);
 
     if (hasReachedDeclaredEnd(progress, response, paging)) break;
 
@@ -124,6 +125,24 @@ async function* iterateNumberedPages(listing: Listing): AsyncGenerator<Json> {
   if (listing.provesAbsence || paging.total || paging.pageCount) {
     ensureAllReceived(progress);
   }
+}
+
+/** Adds a page to the progress, and reports its total. */
+function countPage(
+  { onTotal, paging }: Listing,
+  progress: Progress,
+  response: RestResponse,
+  items: unknown[],
+): void {
+  const previousItems = progress.itemsRead;
+  progress.pagesRead++;
+  progress.itemsRead += items.length;
+  if (!onTotal) return;
+
+  // A field such as `count` may only describe its own page.
+  const { total } = readPageInfo(response, paging);
+  const isPageSize = previousItems > 0 && total === items.length;
+  if (total !== undefined && !isPageSize) onTotal(total);
 }
 
 /** Whether a repeated page is page 1, which many servers also return for page 0. */
@@ -206,8 +225,7 @@ async function* iterateLinkedPages(listing: Listing): AsyncGenerator<Json> {
     stalePages = isNew ? 0 : stalePages + 1;
 
     yield* pageItems;
-    progress.pagesRead++;
-    progress.itemsRead += pageItems.length;
+    countPage(listing, progress, response, pageItems);
 
     const next = findNextPage(response, paging);
     if (next === undefined) break;

@@ -6,10 +6,10 @@
 
 import { DiagnosticsError } from "../../errors/diagnostics.ts";
 import { isRecord, type PlainObject } from "../../values/values.ts";
-import { IncompleteListing } from "../client/completeness.ts";
 import { separateWords } from "./fields.ts";
 import type { Layout } from "./layout.ts";
-import { LISTING_ATTEMPTS, type Remote } from "./remote.ts";
+import type { Remote } from "./remote.ts";
+import { searchCollection } from "./search.ts";
 import { verifyAbsence } from "./verification.ts";
 
 /** How many IDs the error for several matches lists. */
@@ -88,28 +88,16 @@ function toWords(name: string): string {
   return separateWords(name, " ").replace(/\bid\b/, "ID");
 }
 
-/** Searches the whole collection, and starts over if the listing is incomplete. */
-async function findMatchingIds(
-  remote: Remote,
-  name: string,
-  attempt = 1,
-): Promise<string[]> {
-  // An object can appear on two pages if the collection changes.
-  const ids = new Set<string>();
-
-  try {
-    for await (const item of remote.items({ provesAbsence: true })) {
+/** Returns the IDs of all objects that have the configured value of `name`. */
+function findMatchingIds(remote: Remote, name: string): Promise<string[]> {
+  return searchCollection(remote, async (items) => {
+    // An object can appear on two pages if the collection changes.
+    const ids = new Set<string>();
+    for await (const item of items) {
       if (await isMatch(remote, item, name)) ids.add(remote.getItemId(item));
     }
-  } catch (error) {
-    const mayRetry = error instanceof IncompleteListing &&
-      attempt < LISTING_ATTEMPTS;
-    if (!mayRetry) throw error;
-
-    return await findMatchingIds(remote, name, attempt + 1);
-  }
-
-  return [...ids];
+    return [...ids];
+  });
 }
 
 /** Whether an item of the collection has the configured value of `name`. */

@@ -36,6 +36,7 @@ import type { Index, SharedListings } from "./listings.ts";
 import type { Json, RestResponse } from "../client/options.ts";
 import { iterateItems, type Listing } from "../client/paging.ts";
 import { extractReason } from "../client/reason.ts";
+import { searchCollection } from "./search.ts";
 import { collectSecrets } from "../../schema/secrets.ts";
 import { withStepHint } from "./step_hints.ts";
 import { expand, getPlaceholders, type Parameters } from "./template.ts";
@@ -43,12 +44,6 @@ import {
   addSecretFields,
   isSecretField,
 } from "../../runtime/http_redaction.ts";
-
-/**
- * How often a search lists the collection if the listing is incomplete. A
- * concurrent change can move an item to a page that has already been read.
- */
-export const LISTING_ATTEMPTS = 3;
 
 /** The result of a step, which is a create, a read, an update or a delete. */
 export interface StepResult {
@@ -361,11 +356,12 @@ export class Remote {
   }
 
   /**
-   * Yields the items of the collection, which are objects or names. Set
-   * `provesAbsence` if an unlisted object will count as deleted, so that an
-   * incomplete listing throws.
+   * Yields the items of the collection, which are objects or names. To find out
+   * whether an object exists, use `searchCollection` instead.
    */
-  async *items({ provesAbsence = false } = {}): AsyncGenerator<Json> {
+  async *items(
+    options?: Pick<Listing, "provesAbsence" | "onTotal">,
+  ): AsyncGenerator<Json> {
     const { list, emptyListStatus } = this.layout.definition;
     if (typeof list === "function") {
       yield* await list(this.#createStepRequest({}));
@@ -374,7 +370,7 @@ export class Remote {
 
     const listing = await this.#createListing();
     try {
-      yield* iterateItems({ ...listing, provesAbsence });
+      yield* iterateItems({ ...listing, ...options });
     } catch (error) {
       const isEmptyList = error instanceof RestError &&
         error.status === emptyListStatus;
@@ -515,9 +511,9 @@ export class Remote {
    * is normalized by `Layout.toComparableId`.
    */
   async *#entries(
-    { provesAbsence = false } = {},
+    items: AsyncIterable<Json>,
   ): AsyncGenerator<[string, PlainObject]> {
-    for await (const item of this.items({ provesAbsence })) {
+    for await (const item of items) {
       const object = toRecord(item);
       if (this.isDeleted(object)) continue;
 
@@ -528,29 +524,21 @@ export class Remote {
 
   /** Lists the collection, and indexes its objects by comparable ID. */
   async #buildIndex(): Promise<Index> {
-    const entries = await Array.fromAsync(this.#entries());
+    const entries = await Array.fromAsync(this.#entries(this.items()));
 
     // A map keeps the last duplicate. Reverse to keep the first, like `#search`.
     return new Map(entries.toReversed());
   }
 
-  /**
-   * Lists the collection until it finds the object, and starts over if the
-   * listing is incomplete.
-   */
-  async #search(attempt = 1): Promise<ReadResult> {
+  /** Lists the collection until it finds the object. */
+  async #search(): Promise<ReadResult> {
     const targetId = this.layout.toComparableId(this.parameters);
-    try {
-      for await (const [id, object] of this.#entries({ provesAbsence: true })) {
-        if (id === targetId) return { object };
+    const found = await searchCollection(this, async (items) => {
+      for await (const [id, object] of this.#entries(items)) {
+        if (id === targetId) return object;
       }
-    } catch (error) {
-      const mayRetry = error instanceof IncompleteListing &&
-        attempt < LISTING_ATTEMPTS;
-      if (!mayRetry) throw error;
-
-      return await this.#search(attempt + 1);
-    }
+    });
+    if (found) return { object: found };
 
     // With invalid credentials, an API may list only its public objects.
     await verifyCredentials(this.api).catch((cause) => {

@@ -9,7 +9,9 @@ import { isRecord } from "../../values/values.ts";
 import { pollBriefly } from "./confirmation.ts";
 import { mayMeanMissing } from "../client/error.ts";
 import { requireFact } from "./facts.ts";
+import type { Json } from "../client/options.ts";
 import type { Remote } from "./remote.ts";
+import { searchCollection } from "./search.ts";
 import { expand } from "./template.ts";
 
 /** The last create that waits for each key of {@linkcode getUniqueKey}. */
@@ -63,18 +65,21 @@ export async function findByUniqueProps(
   if (!hasUniqueValue(remote)) return undefined;
 
   // A list may still have a deleted object, and a read may lack a new one.
-  const unreadIds: string[] = [];
-  for await (const id of listMatches(remote)) {
-    if (await mayExist(remote, id)) return id;
-    unreadIds.push(id);
-  }
+  const unreadIds = new Set<string>();
+  const existingId = await searchCollection(remote, async (items) => {
+    for await (const id of filterMatches(remote, items)) {
+      if (await mayExist(remote, id)) return id;
+      unreadIds.add(id);
+    }
+  });
+  if (existingId !== undefined) return existingId;
 
   let ids: string[] = [];
   const areMissing = async (): Promise<boolean> => {
-    ids = await filterExisting(remote, unreadIds);
+    ids = await filterExisting(remote, [...unreadIds]);
     return ids.length === 0;
   };
-  if (unreadIds.length > 0) await persists(remote.context, areMissing);
+  if (unreadIds.size > 0) await persists(remote.context, areMissing);
   return ids[0];
 }
 
@@ -87,8 +92,11 @@ export async function findCreatedId(
   options: { isPending: boolean },
 ): Promise<string> {
   const search = async (): Promise<string[]> => {
-    const listed = new Set(await Array.fromAsync(listMatches(remote)));
-    return await filterExisting(remote, [...listed]);
+    const listed = await searchCollection(
+      remote,
+      (items) => Array.fromAsync(filterMatches(remote, items)),
+    );
+    return await filterExisting(remote, [...new Set(listed)]);
   };
 
   const isFound = (ids: string[]): boolean => ids.length > 0;
@@ -104,11 +112,14 @@ export async function findCreatedId(
 }
 
 /** Yields the ID of each listed object with the same `unique` props. */
-async function* listMatches(remote: Remote): AsyncGenerator<string> {
+async function* filterMatches(
+  remote: Remote,
+  items: AsyncIterable<Json>,
+): AsyncGenerator<string> {
   const { layout, fields, props } = remote;
   const { unique = [] } = layout.definition;
 
-  for await (const item of remote.items({ provesAbsence: true })) {
+  for await (const item of items) {
     const id = remote.getItemId(item);
 
     // A collection may list only names, so read the object for such an item.

@@ -26,19 +26,6 @@ Deno.test("a create waits through a server error", async () => {
   deepEqual(summaries(await thing(server, { lag: 60_000 }).create()), []);
 });
 
-Deno.test("a create fails unless its object appears or is hidden", async () => {
-  for (const status of [404, 500]) {
-    await using server = sequence(object, status);
-    await rejects(thing(server, { lag: 1 }).create(), /cannot be read/);
-  }
-
-  await using server = sequence(object, 403);
-  const created = await thing(server, { lag: 1 }).create();
-  deepEqual([created.id, summaries(created)], ["1", [
-    "The new object cannot be read",
-  ]]);
-});
-
 Deno.test("a refresh warns only if `ready` throws", async () => {
   await using server = sequence({ ...object, hasFailed: true }, object);
   const resource = thing(server, {

@@ -26,8 +26,8 @@ export function thing(
     props: z.object({ name: z.string() }),
     ...definition,
   });
-  const send = (method: string, params: Json): Promise<Json> =>
-    call(provider, method, params);
+  const send = (method: string, params: Json, options?: Json): Promise<Json> =>
+    call(provider, method, params, options);
   return {
     send,
     create: (props: Json = { name: "a" }) => send("create", { props }),

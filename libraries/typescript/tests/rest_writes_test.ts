@@ -122,7 +122,7 @@ Deno.test("only an ignored update fails", async () => {
   };
 
   await rejects(update(0, "a", "b", "a"), /ignored a change/);
-  deepEqual(await update(0, "a", "B."), []);
+  deepEqual(await update(0, "a", "B."), ["The server respelled a value"]);
   deepEqual(await update(60_000, "a", "a", "a", "b"), []);
 });
 

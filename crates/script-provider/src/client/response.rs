@@ -68,7 +68,7 @@ impl fmt::Display for JsonKind {
 pub(crate) struct Response(Map<String, Json>);
 
 /// Fields that the contract defines. Any other field may be a misplaced part of the state or result.
-const CONTRACT_FIELDS: [&str; 12] = [
+const CONTRACT_FIELDS: [&str; 13] = [
     "id",
     "props",
     "state",
@@ -77,6 +77,7 @@ const CONTRACT_FIELDS: [&str; 12] = [
     "sensitiveResult",
     "renewAt",
     "privateData",
+    "respelledValues",
     "exists",
     "done",
     "diagnostics",

@@ -185,6 +185,8 @@ pub struct Created {
     pub state: Option<Value>,
     /// The object's sensitive outputs.
     pub sensitive_state: Option<Value>,
+    /// Digests of the values that the server has respelled. The host stores them for the next `update`.
+    pub respelled_values: Option<Value>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
@@ -216,6 +218,8 @@ pub struct Updated {
     pub state: Option<Value>,
     /// The new sensitive state.
     pub sensitive_state: Option<Value>,
+    /// Digests of the values that the server has respelled. The host stores them for the next `update`.
+    pub respelled_values: Option<Value>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }

@@ -116,6 +116,10 @@ pub(super) async fn create(
         diagnostics.push(ScriptMethod::Create.error(error.to_string()));
     }
 
+    // The plan of a replacement has the private data of the old object.
+    PRIVATE.respelled_values.remove(private);
+    diagnostics.extend(store_respelled_values(&response, private).err());
+
     // Pulumi retries a failed creation as an update. The mark makes that update reach the script even if the inputs
     // are unchanged.
     partial_create::clear(private);
@@ -198,6 +202,7 @@ async fn call_update(
         write_only_changed: reports_change.then_some(is_write_only_changed),
         origin: PRIVATE.origin.load(private),
         unfinished: is_new.then_some(true),
+        respelled_values: PRIVATE.respelled_values.load(private),
     };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config).with_prior(&prior));
 
@@ -208,6 +213,7 @@ async fn call_update(
 
     partial_create::clear(private);
     reject_changed_id(&call, &response, &prior, &mut diagnostics);
+    diagnostics.extend(store_respelled_values(&response, private).err());
 
     let planned = planned.with_attribute("id", attribute(&prior, "id").clone());
     let object = merge_states(&call, &response, planned, Some(&prior), &mut diagnostics);
@@ -216,6 +222,10 @@ async fn call_update(
         write_only::store_hash(private, attribute(&config, "write_only_props")).map_err(private_data_error)?;
     }
     Ok(Outcome { state: Some(object), diagnostics })
+}
+
+fn store_respelled_values(response: &Response, private: &mut PrivateData) -> Result<(), Diagnostic> {
+    response.get("respelledValues").map_or(Ok(()), |values| PRIVATE.respelled_values.store(private, values))
 }
 
 /// Stores the new run settings, and a first record of the write-only props, for a script that has no `update`.

@@ -38,6 +38,8 @@ pub(crate) struct PrivateEntries {
     pub takeover_id: Entry<String>,
     /// The digest of each trigger of the moved resource, by its path.
     pub takeover_triggers: Entry<BTreeMap<String, String>>,
+    /// The script's digests of the values that its server has respelled. Only the script reads them.
+    pub respelled_values: Entry<Json>,
 
     // The generic resource.
     /// The digest of each local module of the last applied script, by its URL relative to the script.
@@ -92,6 +94,7 @@ pub(crate) const PRIVATE: PrivateEntries = PrivateEntries {
     planned_write_only_names: Entry::new("planned_write_only_names"),
     takeover_id: Entry::new("takeover_id"),
     takeover_triggers: Entry::new("takeover_triggers"),
+    respelled_values: Entry::new("respelled_values"),
     imported_modules: Entry::new("imported_modules"),
     origin: Entry::new("origin"),
     omitted_props: Entry::new("left_out_props"),

@@ -17,6 +17,9 @@ export const objectOrigin: unique symbol = Symbol("objectOrigin");
 /** The key of the internal copy of a request's params, before any parsing. */
 export const rawRequest: unique symbol = Symbol("rawRequest");
 
+/** The key of the internal fields that a method adds to its result. */
+export const extraResult: unique symbol = Symbol("extraResult");
+
 /** The key of the internal mark on a create by `denobridge try` or `check`. */
 export const isTrial: unique symbol = Symbol("isTrial");
 
@@ -149,6 +152,12 @@ export interface CallContext {
    */
   readonly [rawRequest]?: unknown;
   /**
+   * Collects further fields for the result of the request.
+   *
+   * @internal
+   */
+  readonly [extraResult]?: object;
+  /**
    * Whether a create only tests the script.
    *
    * @internal
@@ -251,6 +260,7 @@ export interface Caller {
   reportSecret?(value: string): Promise<void>;
   origin?: Origin;
   params?: unknown;
+  extraResult?: object;
   interruption?: AbortSignal;
   commands?: CommandHost;
   fakeRun?: FakeRun;
@@ -275,6 +285,7 @@ export function createContext(
     [reportSecret]: caller.reportSecret,
     [objectOrigin]: caller.origin,
     [rawRequest]: caller.params,
+    [extraResult]: caller.extraResult,
     [interruption]: caller.interruption,
     [commandHost]: caller.commands,
     [fakeRun]: caller.fakeRun,

@@ -85,6 +85,8 @@ export class ResourceUnderTest<
   #stored: StoredObject | undefined;
   #tainted = false;
   #origin: "create" | "import" | undefined;
+  /** The record of a REST resource's respelled values, which the host stores. */
+  #respelledValues: unknown;
   /** The configuration of the last create or update. */
   #appliedProps: unknown;
   /** Whether the object was imported, and has had no write-only props since. */
@@ -407,6 +409,7 @@ export class ResourceUnderTest<
     const { state = null, sensitiveState = null } = response;
     this.#stored = { id, props, state, sensitiveState };
     this.#origin = "create";
+    this.#respelledValues = response.respelledValues;
     this.#lacksRecord = false;
   }
 
@@ -432,7 +435,9 @@ export class ResourceUnderTest<
       writeOnlyChanged: this.#changesWriteOnly(input),
       ...this.#getCurrentFields(),
       origin: this.#origin,
+      respelledValues: this.#respelledValues,
     });
+    this.#respelledValues = response.respelledValues ?? this.#respelledValues;
 
     const schema = await this.#fetchSchema();
     const after = { ...before, props };

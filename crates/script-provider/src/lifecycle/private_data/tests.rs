@@ -38,6 +38,7 @@ fn pins_the_bytes_of_every_entry() {
         planned_write_only_names,
         takeover_id,
         takeover_triggers,
+        respelled_values,
         imported_modules,
         origin,
         omitted_props,
@@ -66,6 +67,7 @@ fn pins_the_bytes_of_every_entry() {
     assert_format(planned_write_only_names, "planned_write_only_names", r#"["password","token"]"#);
     assert_format(takeover_id, "takeover_id", r#""42""#);
     assert_format(takeover_triggers, "takeover_triggers", r#"{"triggers.hash":"ab","triggers_replace[0]":"cd"}"#);
+    assert_format(respelled_values, "respelled_values", r#"{"salt":"ab","digests":{"cd":"ef"}}"#);
 
     assert_format(imported_modules, "imported_modules", r#"{"../a.ts":"ab","b.ts":"cd"}"#);
 

@@ -287,6 +287,19 @@ export function withoutVerifyPath(
   const options = { ...client.options, verifyPath: undefined };
   sessionsByOptions.set(options, getSession(client));
 
+  return copyClient(client, options, signal);
+}
+
+/** Returns a client for the same call whose requests Ctrl-C does not abort. */
+export function withoutSignal(client: RestClient): RestClient {
+  return copyClient(client, client.options);
+}
+
+function copyClient(
+  client: RestClient,
+  options: RestOptions,
+  signal?: AbortSignal,
+): RestClient {
   const copy = new RestClient(options, signal);
   secretsByClient.set(copy, getSecrets(client));
   return copy;

@@ -5,10 +5,8 @@
  */
 
 import { DiagnosticsError } from "../../errors/diagnostics.ts";
-import type { SchemaCursor } from "../../schema/schema_cursor.ts";
 import { getMessage } from "../../errors/thrown.ts";
 import {
-  getChild,
   isEmpty,
   isRecord,
   isSameJson,
@@ -16,14 +14,11 @@ import {
   type PlainObject,
   toCanonicalJson,
 } from "../../values/values.ts";
-import { findAbsentSecrets } from "./absent_props.ts";
 import { getSecrets } from "../client/client.ts";
-import { extractProps, lacksOutputs } from "./conversion.ts";
+import { lacksOutputs } from "./conversion.ts";
 import { RestError } from "../client/error.ts";
-import { isKeptWhenRemoved } from "./fields.ts";
 import type { Remote } from "./remote.ts";
 import { redact } from "../../schema/secrets.ts";
-import { isVariantField } from "./variants.ts";
 
 // Times are in milliseconds.
 /** How long reads may lag behind a write. */
@@ -46,13 +41,6 @@ export interface JobStatus {
   isPending: boolean;
 }
 
-/** A change that a read does not show. */
-export interface IgnoredChange {
-  name: string;
-  /** Whether the server has only kept values that the configuration omits. */
-  isRemoval: boolean;
-}
-
 /** The options of a wait for a write. */
 interface WaitOptions {
   /** Whether a job may still be running. */
@@ -69,7 +57,7 @@ interface WaitOptions {
 export async function pollBriefly<T>(
   remote: Remote,
   read: () => Promise<T>,
-  isDone: (result: T) => boolean,
+  isDone: (result: T) => boolean | Promise<boolean>,
   { isPending = false, isNew = false }: WaitOptions = {},
 ): Promise<T> {
   const { job } = remote.layout.definition;
@@ -94,7 +82,8 @@ export async function pollBriefly<T>(
   // `poll` throws on its own timeout, so check the deadline here instead.
   const result = await remote.api.poll(
     tryRead,
-    (result) => result && (isDone(result.value) || Date.now() >= deadline),
+    async (result) =>
+      result && (await isDone(result.value) || Date.now() >= deadline),
     { timeout: Infinity },
   );
   return result!.value;
@@ -201,105 +190,6 @@ export async function warnIfFailed(
       `${reason}\n\nhint: the plan may not repeat the failed change. Repair the object on the server, change its configuration, or replace it`,
     );
   }
-}
-
-/**
- * Returns the props that changed since `storedProps`, but still have their old
- * value in the API's object.
- */
-export function findIgnoredChanges(
-  remote: Remote,
-  storedProps: PlainObject,
-  object: PlainObject,
-): IgnoredChange[] {
-  const { layout, props } = remote;
-  const observedProps = extractProps(remote, object);
-  const absentSecrets = findAbsentSecrets(remote, object);
-
-  return layout.propNames.flatMap((name) => {
-    if (!layout.isWritten(name) || absentSecrets.includes(name)) return [];
-
-    const values = findIgnoredValues(
-      layout.props.child(name),
-      storedProps[name],
-      props?.[name],
-      observedProps[name],
-    );
-    if (values.length === 0) return [];
-
-    return { name, isRemoval: values.every((value) => value == null) };
-  });
-}
-
-/**
- * Returns each value in `planned`, at any depth, that the server has ignored. A
- * removed value is `null` or `undefined`.
- * If an observed value is neither the stored nor the planned one, the server is
- * assumed to have applied the change and normalized the value.
- */
-function findIgnoredValues(
-  schema: SchemaCursor,
-  stored: unknown,
-  planned: unknown,
-  observed: unknown,
-): unknown[] {
-  if (schema.is("x-unreadable") || isSameJson(stored, planned)) return [];
-
-  if (!isRecord(planned) || !isRecord(observed)) {
-    if (!isIgnored(schema, stored, planned, observed)) return [];
-
-    // The edit of a list may only have removed fields from its elements.
-    const isEditedList = Array.isArray(planned) && Array.isArray(stored) &&
-      planned.length === stored.length;
-    if (!isEditedList) return [isCleared(schema, planned) ? null : planned];
-
-    return stored.flatMap((item, index) =>
-      findIgnoredValues(schema.child(index), item, planned[index], item)
-    );
-  }
-
-  // Include the stored keys, because the change may have removed a field.
-  const storedKeys = Object.keys(stored ?? {});
-  const keys = new Set([...Object.keys(planned), ...storedKeys]);
-  return [...keys].flatMap((key) =>
-    findIgnoredValues(
-      schema.child(key),
-      getChild(stored, key),
-      getChild(planned, key),
-      getChild(observed, key),
-    )
-  );
-}
-
-/** Whether a value is the empty one that a removed prop gets. */
-function isCleared(schema: SchemaCursor, value: unknown): boolean {
-  const fallbacks = [schema.default, schema.get("x-reset")];
-  return isEmpty(value) && fallbacks.some((it) => isSameJson(it, value));
-}
-
-/** Whether the server has ignored a change to a value as a whole. */
-function isIgnored(
-  schema: SchemaCursor,
-  stored: unknown,
-  planned: unknown,
-  observed: unknown,
-): boolean {
-  if (planned == null) {
-    // The server may keep its value if the configuration no longer sets one.
-    if (schema.isComputed || isKeptWhenRemoved(schema)) return false;
-
-    // Such a field has no default in the schema, so `false` may not be its reset.
-    if (isVariantField(schema)) {
-      return !isEmpty(observed) && isAlike(stored, observed);
-    }
-  }
-  if (isAlike(planned, observed)) return false;
-
-  // A server cannot normalize one boolean to the other.
-  const areBooleans = [planned, observed].every((value) =>
-    typeof value === "boolean"
-  );
-  return areBooleans || isAlike(stored, observed);
 }
 
 /**

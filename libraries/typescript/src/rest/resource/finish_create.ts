@@ -21,14 +21,16 @@ import {
   waitUntilReady,
 } from "./confirmation.ts";
 import { extractOutputs, extractProps } from "./conversion.ts";
-import { isUnreadable } from "../client/error.ts";
 import type { Created } from "./identity.ts";
 import { isDeferred } from "./jobs.ts";
 import { getReason } from "./lost_create.ts";
 import type { Remote } from "./remote.ts";
+import { reportRespellings } from "./respellings.ts";
 import { requirePaging } from "./unique.ts";
 import { awaitUpdateJob, confirmUpdate } from "./update.ts";
 import { sendUpdate } from "./update_request.ts";
+
+const UNREADABLE_SUMMARY = "The new object cannot be read";
 
 /**
  * Returns the outputs of a new object. They come from a final read if one is
@@ -44,21 +46,32 @@ export async function finishCreate(
   const needsRead = (response: unknown): boolean =>
     isUnconfirmed || needsFinalRead(remote, response, jobStatus);
 
-  let responses = [created.object];
   let read = needsRead(created.object)
     ? await waitUntilReady(remote, jobStatus)
     : await waitUntilVisible(remote);
   if (read) ensureUnwrapped(remote, read);
 
-  const initialProps = getInitialProps(remote, read);
+  // Without a read, the response may still show that a value was ignored.
+  const observed = read && remote.layout.readsFields
+    ? extractProps(remote, read)
+    : extractReturnedProps(remote, created.object);
+  const initialProps = getInitialProps(remote, observed);
+
+  const responses = [created.object];
+  let latest = read ?? created.object;
   if (requestsUpdate(remote) || !isSameJson(initialProps, remote.props)) {
-    responses = [await updateNewObject(remote, initialProps), created.object];
-    read = needsRead(responses[0])
+    const unread = read ? undefined : created.object;
+    const updated = await updateNewObject(remote, initialProps, unread);
+
+    responses.unshift(updated.response);
+    read = needsRead(updated.response)
       ? await waitUntilReady(remote, jobStatus)
       : null;
+    latest = read ?? updated.read ?? updated.response;
   } else if (!needsRead(created.object)) {
     read = null;
   }
+  if (isRecord(latest)) await reportRespellings(remote, {}, latest);
 
   const objects = read ? [read, ...responses] : responses;
   const state = extractOutputs(remote, objects, responses);
@@ -93,21 +106,16 @@ async function waitUntilVisible(remote: Remote): Promise<PlainObject | null> {
   const searches = definition.read === "collection";
   const summary = searches
     ? "The new object was not found in its collection"
-    : "The new object cannot be read";
+    : UNREADABLE_SUMMARY;
   const options = searches ? "`paging` and `list`" : "`path`";
 
-  let detail =
-    `The server accepted the create, but does not return "${remote.id}". The next refresh may treat it as deleted.\n\n` +
-    `hint: check ${options}, or raise \`lag\``;
   try {
     const object = await pollUntilVisible(remote, { isNew: true });
     if (object) return object;
   } catch (error) {
-    detail = getReason(error);
-    if (isUnreadable(error)) {
-      remote.context.warn(summary, detail);
-      return null;
-    }
+    // A read that failed or was interrupted does not contradict the create.
+    warnAboutFailedRead(remote, error);
+    return null;
   }
 
   if (searches) {
@@ -116,32 +124,61 @@ async function waitUntilVisible(remote: Remote): Promise<PlainObject | null> {
       `The collection does not list the new object "${remote.id}".`,
     );
   }
+  const detail =
+    `The server accepted the create, but does not return "${remote.id}". The next refresh may treat it as deleted.\n\n` +
+    `hint: check ${options}, or raise \`lag\``;
   rejectWrite(remote, [{ summary, detail }]);
   return null;
+}
+
+function warnAboutFailedRead({ context, id }: Remote, error: unknown): void {
+  const reason = context.signal.aborted
+    ? "The run was interrupted."
+    : getReason(error);
+  context.warn(
+    UNREADABLE_SUMMARY,
+    `The server accepted the create, so "${id}" is stored as configured. ${reason}`,
+  );
+}
+
+/** Returns the props that the response to a write has. It may have only an ID. */
+function extractReturnedProps(
+  remote: Remote,
+  object: unknown,
+): PlainObject | null {
+  if (!isRecord(object) || !remote.layout.readsFields) return null;
+
+  const entries = Object.entries(extractProps(remote, object));
+  return Object.fromEntries(
+    entries.filter(([name]) => remote.fields.read(object, name) != null),
+  );
 }
 
 /** Returns the props, with the server's values where an update must set them. */
 function getInitialProps(
   remote: Remote,
-  object: PlainObject | null,
+  observed: PlainObject | null,
 ): PlainObject | null {
   const { layout, props } = remote;
-  if (!object || !layout.readsFields) return props;
+  if (!observed) return props;
 
   // Any other difference may be a normalization.
-  const observed = extractProps(remote, object);
-  const initialProps = mapBooleans(
-    remote,
-    (value, path) => {
-      const actual = getAtPath(observed, path);
-      return typeof actual === "boolean" ? actual : value;
-    },
-  );
+  const initialProps = withObservedBooleans(remote, observed);
 
   for (const name of layout.definition.updateOnly ?? []) {
     if (props?.[name] != null) initialProps[name] = observed[name];
   }
   return initialProps;
+}
+
+function withObservedBooleans(
+  remote: Remote,
+  observed: PlainObject | null,
+): PlainObject {
+  return mapBooleans(remote, (value, path) => {
+    const actual = getAtPath(observed, path);
+    return typeof actual === "boolean" ? actual : value;
+  });
 }
 
 /** Maps each boolean that a read returns and an update can set, outside of lists. */
@@ -175,24 +212,61 @@ function mapBooleans(
 }
 
 /**
- * Sends and confirms the update that follows a create. Returns the object in its
- * response, unless the response describes a job.
+ * Sends and confirms the update that follows a create. `unread` is the object
+ * in the create's response, if no read has succeeded.
+ *
+ * Returns the object in the update's response, unless that describes a job, and
+ * the one that a read returned afterwards.
  */
 async function updateNewObject(
   remote: Remote,
   initialProps: PlainObject | null,
-): Promise<unknown> {
-  const updated = await sendUpdate(remote, initialProps);
-  const { object, response } = updated;
+  unread: unknown,
+): Promise<{ response: unknown; read: PlainObject | null }> {
+  // Only a response that contradicts a boolean is known to be the whole object.
+  const isWhole = isRecord(unread) && contradictsBoolean(remote, unread);
+  const before = isWhole ? { object: unread } : undefined;
+
+  // The update is part of the create, which the first Ctrl-C lets finish.
+  const updated = await sendUpdate(
+    remote.uninterrupted(),
+    initialProps,
+    before,
+  );
   const jobStatus = await awaitUpdateJob(remote, updated);
+  const response = isDeferred(updated.response) ? undefined : updated.object;
 
   const failure = remote.findFailure(updated);
-  if (!isSameJson(initialProps, remote.props)) {
-    if (remote.layout.definition.ready) await waitUntilReady(remote, jobStatus);
-    await confirmUpdate(remote, initialProps ?? {}, updated, jobStatus);
-  } else if (failure) {
-    remote.context.warn("The server reported an error for the update", failure);
+  if (isSameJson(initialProps, remote.props)) {
+    const summary = "The server reported an error for the update";
+    if (failure) remote.context.warn(summary, failure);
+    return { response, read: null };
   }
 
-  return isDeferred(response) ? undefined : object;
+  if (remote.layout.definition.ready) await waitUntilReady(remote, jobStatus);
+
+  const replaceRead = (error: unknown): PlainObject | null => {
+    if (failure) throw new Error(`The update failed: ${failure}`);
+    if (isRecord(response) && contradictsBoolean(remote, response)) {
+      return response;
+    }
+
+    // The first read has failed too, and has warned.
+    if (unread === undefined) warnAboutFailedRead(remote, error);
+    return null;
+  };
+  const read = await confirmUpdate(
+    remote,
+    initialProps ?? {},
+    updated,
+    jobStatus,
+    replaceRead,
+  );
+  return { response, read };
+}
+
+/** Whether the response to a write has another value for a configured boolean. */
+function contradictsBoolean(remote: Remote, object: PlainObject): boolean {
+  const returned = extractReturnedProps(remote, object);
+  return !isSameJson(withObservedBooleans(remote, returned), remote.props);
 }

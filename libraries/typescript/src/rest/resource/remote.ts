@@ -23,9 +23,9 @@ import {
   getSecrets,
   type RestClient,
   verifyCredentials,
+  withoutSignal,
   withoutVerifyPath,
 } from "../client/client.ts";
-import { IncompleteListing } from "../client/completeness.ts";
 import type { StepOptions, StepRequest } from "./definition.ts";
 import { acceptInvalidText, RestError } from "../client/error.ts";
 import type { Fact } from "./facts.ts";
@@ -141,6 +141,12 @@ export class Remote {
     const remote = new Remote(this.layout, this.api, this.context, props, id);
     remote.storedState = this.storedState;
     return remote;
+  }
+
+  /** Returns a `Remote` for this object whose requests Ctrl-C does not abort. */
+  uninterrupted(): Remote {
+    const { api, context, id, layout, props } = this;
+    return new Remote(layout, withoutSignal(api), context, props, id);
   }
 
   /**

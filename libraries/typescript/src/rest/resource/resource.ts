@@ -172,11 +172,16 @@ export class RestResource<TProps extends Schema, TState = void, TBody = Json>
     if (method === "configure") params = this.#applyTrialFixes(params);
 
     const origin = getChild(params, "origin") as Caller["origin"];
+    const extraResult = {};
     const response = await super[dispatch](method, params, {
       ...caller,
       origin,
       params,
+      extraResult,
     });
+    if (method === "create" || method === "update") {
+      return { ...toRecord(response), ...extraResult };
+    }
     if (method !== "schema") return response;
 
     const { api, layout } = this.#shared;

@@ -5,6 +5,7 @@
  */
 
 import type { SchemaCursor } from "../../schema/schema_cursor.ts";
+import { rawRequest } from "../../protocol/context.ts";
 import { getMessage } from "../../errors/thrown.ts";
 import {
   collectKeys,
@@ -17,8 +18,6 @@ import { ensureUnwrapped } from "./absent_props.ts";
 import { ensureIdUnchanged } from "./changed_id.ts";
 import { addSecrets } from "../client/client.ts";
 import {
-  findIgnoredChanges,
-  type IgnoredChange,
   type JobStatus,
   needsFinalRead,
   pollBriefly,
@@ -44,6 +43,11 @@ import {
 import { findOmissions } from "./omissions.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { needsMergePatch, warnAboutKeptValues } from "./removals.ts";
+import {
+  findIgnoredChanges,
+  type IgnoredChange,
+  reportRespellings,
+} from "./respellings.ts";
 import { collectSecrets } from "../../schema/secrets.ts";
 import { ensureNoValueLost } from "./unreadable.ts";
 import {
@@ -58,6 +62,8 @@ import {
  * servers keep one, which only causes a warning.
  */
 const REMOVAL_LAG = 3000;
+
+const UNCONFIRMED_SUMMARY = "Could not confirm the update";
 
 /**
  * Updates the object from `currentProps` to `remote.props`, waits for the
@@ -99,6 +105,17 @@ export async function updateObject(
     jobStatus,
   );
   warnAboutKeptValues(remote, currentProps);
+  if (confirmedObject) {
+    // A create that failed has recorded nothing, so all of its values are new.
+    await (getChild(remote.context[rawRequest], "unfinished")
+      ? reportRespellings(remote, {}, confirmedObject)
+      : reportRespellings(
+        remote,
+        currentProps,
+        confirmedObject,
+        before?.object,
+      ));
+  }
   if (before && confirmedObject) {
     warnAboutErasedFields(remote, currentProps, before.object, confirmedObject);
   }
@@ -263,12 +280,16 @@ async function sendPlannedUpdate(
 /**
  * Throws unless a read shows the changes from `currentProps`. Returns the object
  * if it could be read.
+ *
+ * If the read fails, `replaceRead` supplies the object instead, if it can.
  */
 export async function confirmUpdate(
   remote: Remote,
   currentProps: PlainObject,
   updated: StepResult,
   jobStatus: JobStatus,
+  replaceRead = (error: unknown): PlainObject | null =>
+    reportFailedRead(remote, error),
 ): Promise<PlainObject | null> {
   const { context, layout } = remote;
   const failure = remote.findFailure(updated);
@@ -277,9 +298,14 @@ export async function confirmUpdate(
     return null;
   }
 
-  const object = await readUpdated(remote, currentProps, jobStatus);
+  const object = await readUpdated(
+    remote,
+    currentProps,
+    jobStatus,
+    replaceRead,
+  );
   const ignored = object
-    ? findIgnoredChanges(remote, currentProps, object)
+    ? await findIgnoredChanges(remote, currentProps, object)
     : [];
 
   // An error in a successful response is only fatal if a change is missing too.
@@ -321,41 +347,48 @@ function describeIgnored(
 
   return `${problem}\n\n` +
     "hint: if the server normalizes or overrides this value, configure the value that it returns\n" +
-    "hint: in the script, list the prop in `replaceOnChange` if no update can change it, mark it " +
+    "hint: in the script, give the prop `x-equality` if both values mean the same, list it in " +
+    "`replaceOnChange` if no update can change it, mark it " +
     "`x-unreadable` if no read returns it, or raise `lag` if the change appears later";
 }
 
-/**
- * Polls until the object shows every change, and returns the last read. Warns
- * and returns `null` if the credentials may not read it.
- */
+/** Polls until the object shows every change, and returns the last read. */
 async function readUpdated(
   remote: Remote,
   currentProps: PlainObject,
   jobStatus: JobStatus,
+  replaceRead: (error: unknown) => PlainObject | null,
 ): Promise<PlainObject | null> {
-  const summary = "Could not confirm the update";
   const removalDeadline = Date.now() + (remote.lag ?? REMOVAL_LAG);
-  const isApplied = (object: PlainObject | null): boolean =>
-    object !== null &&
-    findIgnoredChanges(remote, currentProps, object).every(({ isRemoval }) =>
+  const isApplied = async (object: PlainObject | null): Promise<boolean> => {
+    if (!object) return false;
+
+    const ignored = await findIgnoredChanges(remote, currentProps, object);
+    return ignored.every(({ isRemoval }) =>
       isRemoval && Date.now() >= removalDeadline
     );
+  };
 
-  let detail =
-    "The server no longer returns the object.\n\nhint: if the update gave it another ID, import it with that ID";
   try {
     const find = (): Promise<PlainObject | null> => remote.find();
     const object = await pollBriefly(remote, find, isApplied, jobStatus);
     if (object) return object;
   } catch (error) {
-    detail = getMessage(error);
-    if (isUnreadable(error)) {
-      remote.context.warn(summary, detail);
-      return null;
-    }
+    return replaceRead(error);
   }
 
-  rejectWrite(remote, [{ summary, detail }]);
+  const detail =
+    "The server no longer returns the object.\n\nhint: if the update gave it another ID, import it with that ID";
+  rejectWrite(remote, [{ summary: UNCONFIRMED_SUMMARY, detail }]);
+  return null;
+}
+
+/** Fails an update whose read has failed, unless the credentials may not read. */
+function reportFailedRead(remote: Remote, error: unknown): null {
+  const summary = UNCONFIRMED_SUMMARY;
+  const detail = getMessage(error);
+
+  if (isUnreadable(error)) remote.context.warn(summary, detail);
+  else rejectWrite(remote, [{ summary, detail }]);
   return null;
 }

@@ -1,4 +1,4 @@
-"""An update in place does only what its preview showed, or stops first."""
+"""An update in place does only what its preview showed, and leaves the changes that were made outside Pulumi."""
 
 import json
 from unittest import mock
@@ -7,15 +7,18 @@ import pytest
 
 from harness.config import Resource, resource
 from harness.faults import Gate, Reject
+from harness.servers.kubernetes import CORE, Kubernetes
 from harness.servers.moto import Moto
 from harness.servers.vault import Vault
 
 MEMBERSHIP = "select pg_has_role('@', '@_billing', 'member')"
 LIMIT = "select rolconnlimit from pg_roles where rolname = '@'"
+KEPT = "differs from the program"
 
 
-def role(limit, **options):
-    return {"role": Resource("postgresql_role", {"name": "@", "login": True, "connection_limit": limit}, options)}
+def role(limit, roles=None, **options):
+    arguments = {"name": "@", "login": True, "connection_limit": limit} | ({"roles": roles} if roles else {})
+    return {"role": Resource("postgresql_role", arguments, options)}
 
 
 @pytest.fixture
@@ -27,18 +30,66 @@ def drifted(project):
     return pulumi
 
 
-def test_update_stops_before_undoing_drift(drifted):
+@pytest.mark.warns(KEPT)
+def test_update_keeps_drift(drifted):
     assert drifted.up(role(5)).check().applied == {}
 
+    for limit, preview in [(10, True), (20, False)]:
+        assert f"{KEPT} in `roles`." in drifted.up(role(limit), preview=preview).check().diagnostics
+        assert (drifted.workspace.sql(MEMBERSHIP), drifted.workspace.sql(LIMIT)) == ("t", str(limit))
+    assert drifted.preview().check().planned == {}
+
+    assert KEPT not in drifted.up(role(30, ignoreChanges=["roles"])).check().diagnostics
+    assert (drifted.workspace.sql(MEMBERSHIP), drifted.workspace.sql(LIMIT)) == ("t", "30")
+
+
+def test_update_stops_before_overwriting_a_set(drifted):
+    drifted.workspace.sql("create role @_audit; create role @_support")
+
     for preview in (True, False):
-        stopped = drifted.up(role(10), preview=preview)
+        stopped = drifted.up(role(10, ["@_audit"]), preview=preview)
         assert not stopped.ok
         assert "outside Pulumi, in `roles`" in stopped.diagnostics
         assert "list it in `ignoreChanges`" in stopped.diagnostics
     assert (drifted.workspace.sql(MEMBERSHIP), drifted.workspace.sql(LIMIT)) == ("t", "5")
 
-    drifted.up(role(10, ignoreChanges=["roles"])).check()
-    assert (drifted.workspace.sql(MEMBERSHIP), drifted.workspace.sql(LIMIT)) == ("t", "10")
+    drifted.up(role(10, ["@_audit", "@_billing"])).check()
+    drifted.workspace.sql("grant @_support to @")
+
+    for roles in (["@_billing"], None):
+        assert "outside Pulumi, in `roles`" in drifted.up(role(10, roles), preview=False).diagnostics
+    assert drifted.workspace.sql("select pg_has_role('@', '@_support', 'member')") == "t"
+
+
+@pytest.mark.warns(KEPT, "has outdated values")
+def test_only_configured_drift_is_repaired(project, session):
+    pulumi = project("kubernetes_config_map_v1")
+    kubernetes = session.shared(Kubernetes)
+    path = pulumi.workspace.expand(f"{CORE}/configmaps/@")
+
+    def up(level, fault=None, preview=False):
+        data = {"level": level, "replicas": "3"}
+        settings = resource("kubernetes_config_map_v1", metadata=[{"name": "@"}], data=data)
+        return pulumi.up({"settings": settings}, fault, preview=preview)
+
+    def stored():
+        found = kubernetes.call("GET", path)
+        return [found["data"]["level"], found["data"]["replicas"], found["metadata"].get("annotations")]
+
+    up("info").check()
+    kubernetes.call("PATCH", path, {"metadata": {"annotations": {"seen": "1"}}, "data": {"replicas": "5"}})
+
+    assert "resets `data.replicas`." in up("debug").check().diagnostics
+    assert stored() == ["debug", "5", {"seen": "1"}]
+
+    assert up("debug", preview=True).check().planned == {"settings": "update"}
+    assert stored() == ["debug", "3", {"seen": "1"}]
+
+    # The retry of a failure starts from a read.
+    assert not up("trace", Reject()).ok
+    up("trace").check()
+    assert stored() == ["trace", "3", {"seen": "1"}]
+    assert pulumi.preview().check().planned == {}
 
 
 @pytest.mark.parametrize("way_out", ["refresh", "go-bridge"])
@@ -137,7 +188,7 @@ def test_retry_keeps_its_removals(project, session):
 
 
 @pytest.mark.slow
-@pytest.mark.warns("removed from `defaultTags`", "has outdated values")
+@pytest.mark.warns("removed from `defaultTags`", "has outdated values", KEPT)
 def test_former_default_tags_are_not_drift(project, session):
     pulumi = project("aws_cloudwatch_log_group")
     workspace = pulumi.workspace
@@ -153,9 +204,11 @@ def test_former_default_tags_are_not_drift(project, session):
     assert up(3, team="core").check().applied == {"logs": "update"}
 
     session.shared(Moto).aws("logs", "tag_log_group", logGroupName=workspace.prefix, tags={"owner": "ops"})
-    refusal = up(5, team="core").diagnostics
-    assert "outside Pulumi, in `tags.owner`" in refusal
-    assert "list it in `ignoreChanges`" in refusal
+    assert f"{KEPT} in `tags.owner`." in up(5, team="core").check().diagnostics
+    assert up(5, team="core").check().applied == {}
+
+    tags = session.shared(Moto).aws("logs", "list_tags_log_group", logGroupName=workspace.prefix)["tags"]
+    assert tags == {"team": "core", "use": "audit", "owner": "ops"}
 
 
 @pytest.mark.warns("removed from `defaultTags`", "has outdated values")

@@ -9,7 +9,8 @@ pytestmark = pytest.mark.parametrize("host", ["pulumi"], indirect=True)
 
 ACCOUNT = """
 const password = z.string().meta({ "x-sensitive": true, "x-unreadable": true });
-const Props = z.object({ team: z.string(), name: z.string(), role: z.string(), login: z.object({ password }) });
+const Props = z.object({ team: z.string(), name: z.string(), role: z.string(), login: z.object({ password }) })
+  .extend({ labels: z.record(z.string(), z.string()).optional(), groups: z.array(z.string()).optional() });
 const file = (props) => `${props.team}-${props.name}`;
 
 export default resource(Props).methods({
@@ -18,7 +19,10 @@ export default resource(Props).methods({
     return { id: "account" };
   },
   read({ props }) {
-    return exists(file(props)) ? { props: { ...props, role: load(file(props)).role } } : { exists: false };
+    if (!exists(file(props))) return { exists: false };
+
+    const { role, labels, groups } = load(file(props));
+    return { props: { ...props, role, labels, groups } };
   },
   update({ props }) {
     save(file(props), props);
@@ -51,13 +55,44 @@ def test_revert_restores_a_nested_secret(deployed):
     assert deployed.plan(account()).check().planned == {}
 
 
-def test_update_stops_before_undoing_drift(deployed):
-    file_package.save(deployed, "red-alice", {"role": "admin"})
+@pytest.mark.warns("differs from the program")
+def test_update_keeps_drift(deployed):
+    stored = file_package.load(deployed, "red-alice")
+    file_package.save(deployed, "red-alice", stored | {"role": "admin", "labels": {"seen": "1"}})
 
-    assert "outside Pulumi, in `role`" in deployed.apply(account("second")).diagnostics
-    assert file_package.load(deployed, "red-alice") == {"role": "admin"}
+    warning = deployed.apply(account("second")).check().diagnostics
+    assert "in `labels.seen`, `role`." in warning
+    assert "resets `role`." in warning
+    assert "`x-computed` or `x-equality`" in warning
+    assert drifting_props(deployed) == ["admin", {"seen": "1"}]
 
-    deployed.apply(account("second", role="admin")).check()
+    # Only the configured value is repaired.
+    assert deployed.apply(account("second")).check().applied == {"main": "update"}
+    assert drifting_props(deployed) == ["reader", {"seen": "1"}]
+    assert deployed.apply(account("second")).check().applied == {}
+
+    assert not deployed.apply(account("rejected", labels={"own": "1"})).ok
+    deployed.apply(account("third", labels={"own": "1"})).check()
+    assert drifting_props(deployed) == ["reader", {"own": "1", "seen": "1"}]
+
+    deployed.apply(account("third")).check()
+    assert drifting_props(deployed) == ["reader", {"seen": "1"}]
+    assert deployed.apply(account("third")).check().applied == {}
+
+
+def drifting_props(host):
+    stored = file_package.load(host, "red-alice")
+    return [stored["role"], stored["labels"]]
+
+
+def test_update_stops_before_overwriting_a_list(deployed):
+    stored = file_package.load(deployed, "red-alice")
+    file_package.save(deployed, "red-alice", stored | {"groups": ["theirs"]})
+
+    assert "outside Pulumi, in `groups`" in deployed.apply(account(groups=["ours"])).diagnostics
+    assert file_package.load(deployed, "red-alice")["groups"] == ["theirs"]
+
+    deployed.apply(account(groups=["theirs", "ours"])).check()
 
 
 def test_object_that_moved_with_its_parent_can_be_renamed(deployed):

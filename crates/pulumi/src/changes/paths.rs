@@ -13,13 +13,12 @@ pub(crate) struct PathChange {
 }
 
 impl PathChange {
-    /// Returns the top-level property.
-    pub(crate) fn property(&self) -> &str {
-        self.path.first_property().unwrap_or_default()
+    pub(super) fn is_addition(&self) -> bool {
+        self.kind == ChangeKind::Add
     }
 
     /// Returns `true` if a preview that shows this change accounts for `other`.
-    pub(crate) fn covers(&self, other: &Self) -> bool {
+    pub(super) fn covers(&self, other: &Self) -> bool {
         let Some(below) = other.path.steps().strip_prefix(self.path.steps()) else { return false };
 
         // An addition does not show that a value is lost. That includes the element that a new one overwrites.

@@ -146,14 +146,22 @@ pub(crate) struct ResourceProgress {
     pub(crate) is_unpreviewed: bool,
     /// What Diff found, if a dependency's replacement has changed the object.
     pub(crate) damage: Option<Damage>,
-    /// The values that Diff has read, and that Update must not overwrite with the stored ones.
-    pub(crate) server_values: ServerValues,
+    pub(crate) drift: Drift,
     /// Diff found that the object no longer exists.
     pub(crate) is_gone: bool,
     /// The paths of the `ignoreChanges` option, which Create does not receive.
     pub(crate) ignored: Vec<PropertyPath>,
     /// Delete was called.
     pub(crate) deleted: bool,
+}
+
+/// The outside changes that Diff has read, and that Update must not undo.
+#[derive(Clone, Default)]
+pub(crate) struct Drift {
+    /// The values that take the place of the stored ones.
+    pub(crate) server_values: ServerValues,
+    /// The paths at which those values also take the place of the inputs.
+    pub(crate) kept: Vec<PropertyPath>,
 }
 
 /// A change that the replacement of a dependency has made to a kept object.

@@ -17,6 +17,7 @@ use crate::request::EngineRequest;
 use crate::request::former_type::former_type;
 use crate::request::takeover::is_foreign;
 use crate::resource::{ResourceEdit, ResourcePlan};
+use crate::state::kept_changes;
 
 pub(crate) async fn diff(
     request: &EngineRequest,
@@ -104,9 +105,10 @@ async fn limit_to_preview(
 
     // Once the parent is deleted, a difference may be the update's own doing, and stopping would prevent its repair.
     let may_be_damaged = exposure.is_some_and(|exposure| exposure.has_new_risk) && request.deployment.is_applying();
-    if let Some(plan) = diff.plan.as_ref().filter(|_| diff.is_from_stored_state && !may_be_damaged) {
-        let values = check_drift(request, plan, edit).await?;
-        request.with_progress(|progress| progress.server_values = values);
+    let hides_changes = kept_changes::read(edit.outputs)?.is_some_and(|paths| !paths.is_empty());
+    if let Some(plan) = diff.plan.as_ref().filter(|_| (diff.is_from_stored_state || hides_changes) && !may_be_damaged) {
+        let drift = check_drift(request, plan, edit).await?;
+        request.with_progress(|progress| progress.drift = drift);
     }
 
     let resent = diff.plan.iter().flat_map(ResourcePlan::resent_attributes);

@@ -1,7 +1,8 @@
-//! Stops an update in place that could undo a change made outside Pulumi.
+//! Keeps an update in place from undoing a change that was made outside Pulumi.
 //!
 //! Pulumi plans from its state, but many providers write the whole object. The object is therefore read and planned
-//! again. That plan is only compared with the first, because applying it would add writes that nobody asked for.
+//! again. Applying that plan would add writes that nobody asked for, so the update ignores the paths that only that plan
+//! changes. If that cannot keep a change, the update stops.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,25 +12,24 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
-use crate::changes::{self, PathChange, object_names};
-use crate::deployment::{RefreshStatus, ServerValues};
+use crate::changes::{self, Effect, OutsideChange, object_names, value_at};
+use crate::deployment::{Drift, RefreshStatus, ServerValues};
 use crate::errors::RequestError;
 use crate::property_value::PropertyValue;
 use crate::request::EngineRequest;
 use crate::request::recovery::{attempted_changes, find_object};
 use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
 
-/// Fails if the object is missing, or if its current state calls for more changes than `plan`, which starts from
-/// the stored state.
+/// Returns the outside changes that the update must keep. `plan` starts from the stored state.
 ///
-/// Returns the changed values that the program leaves to the server. The update must not send the stored ones.
+/// Fails if the object is missing, or if the update would undo a change.
 pub(super) async fn check_drift(
     request: &EngineRequest,
     plan: &ResourcePlan,
     edit: &ResourceEdit<'_>,
-) -> Result<ServerValues, RequestError> {
+) -> Result<Drift, RequestError> {
     if !reads_before_update(request) {
-        return Ok(ServerValues::new());
+        return Ok(Drift::default());
     }
 
     let stored = plan.stored_prior();
@@ -38,29 +38,31 @@ pub(super) async fn check_drift(
     let new_names = attempted_changes(request, &stored.value, &plan.planned);
     let current = match find_object(&request.speculative(), &stored, &new_names).await {
         Ok(Some(current)) => without_known_entries(request, &stored, current),
-        Ok(None) if is_refreshed(request) => return Ok(ServerValues::new()),
+        Ok(None) if is_refreshed(request) => return Ok(Drift::default()),
         Ok(None) => return Err(missing_object_error(request)),
         Err(RequestError::Provider(error)) => {
             request.warn_once(&format!("could not check whether {:?} has changed: {error}", request.subject.name));
             request.flush_log().await;
-            return Ok(ServerValues::new());
+            return Ok(Drift::default());
         }
         Err(failure) => return Err(failure),
     };
 
-    let mut values = without_released_entries(request, plan, &stored, &current);
+    let mut drift =
+        Drift { server_values: without_released_entries(request, plan, &stored, &current), kept: Vec::new() };
     if is_refreshed(request) {
         // A refresh is the way out of a refusal, so it must not lead to another.
-        return Ok(values);
+        return Ok(drift);
     }
 
-    let Some(fresh) = ensure_no_further_changes(request, plan, &current, edit).await? else { return Ok(values) };
+    let Some((fresh, kept)) = plan_with_drift(request, plan, &current, edit).await? else { return Ok(drift) };
+    drift.kept = kept;
 
     let is_left_to_server = |field: &&Field| differs(field, &plan.planned, &fresh.planned);
-    let kept = changed_inputs(request, &stored, &current).filter(is_left_to_server);
+    let left = changed_inputs(request, &stored, &current).filter(is_left_to_server);
     let value = |field: &Field| current.value.attribute(&field.terraform).cloned();
-    values.extend(kept.filter_map(|field| Some((Arc::clone(&field.terraform), value(field)?))));
-    Ok(values)
+    drift.server_values.extend(left.filter_map(|field| Some((Arc::clone(&field.terraform), value(field)?))));
+    Ok(drift)
 }
 
 /// Returns the stored computed maps without the entries that both the plan and the read lack.
@@ -137,16 +139,16 @@ fn missing_object_error(request: &EngineRequest) -> RequestError {
     request.hinted_error(Hinted::new("the object no longer exists, so it cannot be updated.").or_hint(hint))
 }
 
-/// Plans the edit from the `current` state. Returns that plan if it is another update in place.
-async fn ensure_no_further_changes(
+/// Plans the edit from the `current` state. Returns that plan if it is in place, and the paths that it must ignore to
+/// keep the outside changes.
+async fn plan_with_drift(
     request: &EngineRequest,
     plan: &ResourcePlan,
     current: &PriorState,
     edit: &ResourceEdit<'_>,
-) -> Result<Option<ResourcePlan>, RequestError> {
-    let drifted: BTreeSet<_> =
-        changed_inputs(request, &plan.stored_prior(), current).map(|field| &*field.pulumi).collect();
-    if drifted.is_empty() {
+) -> Result<Option<(ResourcePlan, Vec<PropertyPath>)>, RequestError> {
+    let stored = plan.stored_prior();
+    if changed_inputs(request, &stored, current).next().is_none() {
         return Ok(None);
     }
 
@@ -154,42 +156,109 @@ async fn ensure_no_further_changes(
     let fresh = request.speculative_plan(current, edit.inputs.clone(), edit.ignored).await;
     let fresh = fresh.map_err(|failure| failure.with_hint(hint))?;
 
-    let shown = changes::changed_paths(request.fields(), plan, edit);
-    let mut further = changes::changed_paths(request.fields(), &fresh, edit);
-    further.retain(|change| drifted.contains(change.property()) && !shown.iter().any(|shown| shown.covers(change)));
+    let outside = changes::outside_changes(request.fields(), &stored.value, &current.value);
+    let (untouched, touched) = find_undone_changes(request, outside, plan, &fresh, edit).await;
+    if !touched.is_empty() {
+        let fix = "the program edits the same value. To keep the change, copy it into the program. If another \
+                   resource manages the value, list it in `ignoreChanges` instead of editing it";
+        return Err(drift_error(request, &touched, edit, fresh.action, fix));
+    }
+    if untouched.is_empty() {
+        return Ok((fresh.action == Action::Update).then_some((fresh, Vec::new())));
+    }
+
+    let kept = Vec::from_iter(untouched.iter().map(|change| change.path.clone()));
+    let keeping = request.speculative_plan(current, edit.inputs.clone(), &[edit.ignored, &kept].concat()).await;
+    let Some(keeping) = keeping.ok().filter(|keeping| keeping.action != Action::Replace) else {
+        let fix = "the provider cannot update the object and leave that value. Copy the change into the program";
+        return Err(drift_error(request, &untouched, edit, fresh.action, fix));
+    };
+
+    let remaining = changes::changed_paths(request.fields(), &keeping, edit);
+    let (undone, untouched): (Vec<_>, Vec<_>) = untouched.into_iter().partition(|change| change.is_in(&remaining));
+    if !undone.is_empty() {
+        let fix = "the provider sets such a value even if it is in `ignoreChanges`. To keep the change, copy it into \
+                   an input that is not ignored";
+        return Err(drift_error(request, &undone, edit, fresh.action, fix));
+    }
+
+    request.warn_once(&kept_warning(request, &untouched, edit, fresh.action));
+    request.flush_log().await;
+    Ok(Some((keeping, kept)))
+}
+
+/// Returns the outside changes that `fresh` undoes although `plan` does not show it: those that the edit does not
+/// touch, and those that it does.
+async fn find_undone_changes(
+    request: &EngineRequest,
+    outside: Vec<OutsideChange>,
+    plan: &ResourcePlan,
+    fresh: &ResourcePlan,
+    edit: &ResourceEdit<'_>,
+) -> (Vec<OutsideChange>, Vec<OutsideChange>) {
+    let [shown, planned] = [plan, fresh].map(|plan| changes::changed_paths(request.fields(), plan, edit));
+    let mut undone = Vec::from_iter(outside.into_iter().map(|change| (change.effect(edit, &shown, &planned), change)));
+    undone.retain(|(effect, _)| *effect != Effect::Expected);
 
     // A read can spell an edited value differently. The provider knows whether the old inputs still match it.
-    if !further.is_empty()
-        && let Ok(repair) = request.speculative_plan(current, edit.old_inputs.clone(), edit.ignored).await
+    if !undone.is_empty()
+        && let Ok(repair) = request.speculative_plan(&fresh.prior, edit.old_inputs.clone(), edit.ignored).await
     {
         let unedited = ResourceEdit { inputs: edit.old_inputs, ..*edit };
         let repairs = changes::changed_paths(request.fields(), &repair, &unedited);
-        further.retain(|change| repairs.iter().any(|repair| repair.property() == change.property()));
+
+        // Any value matches an input that was left to the server.
+        let was_unset = |change: &OutsideChange| value_at(edit.old_inputs, change.path.steps()).is_none();
+        undone.retain(|(effect, it)| it.is_in(&repairs) || (*effect == Effect::Overwritten && was_unset(it)));
     }
 
-    if further.is_empty() {
-        return Ok((fresh.action == Action::Update).then_some(fresh));
-    }
-
-    let name = |change: &PathChange| format!("`{}`", shown_path(request, &change.path, edit));
-    let names: BTreeSet<_> = further.iter().map(name).collect();
-    let is_derived = overrides_ignored(request, current, edit, &further).await;
-    Err(drift_error(request, &Vec::from_iter(names).join(", "), fresh.action, is_derived))
+    let untouched = undone.extract_if(.., |(effect, _)| *effect == Effect::Untouched).map(|(_, it)| it).collect();
+    (untouched, undone.into_iter().map(|(_, change)| change).collect())
 }
 
-/// Returns `true` if the provider still plans one of `changes` with their paths in `ignoreChanges`.
-async fn overrides_ignored(
+/// `refreshed_action` is that of the edit after a refresh.
+fn kept_warning(
     request: &EngineRequest,
-    current: &PriorState,
+    kept: &[OutsideChange],
     edit: &ResourceEdit<'_>,
-    changes: &[PathChange],
-) -> bool {
-    let suggested = changes.iter().map(|change| shown_path(request, &change.path, edit));
-    let ignored = Vec::from_iter(suggested.chain(edit.ignored.iter().cloned()));
-    let Ok(plan) = request.speculative_plan(current, edit.inputs.clone(), &ignored).await else { return false };
+    refreshed_action: Action,
+) -> Hinted {
+    let name = &request.subject.name;
+    let names = quote_paths(request, kept, edit);
+    let mut message = format!("{name:?} differs from the program in {names}. This update keeps the server's values.");
 
-    let remaining = changes::changed_paths(request.fields(), &plan, edit);
-    changes.iter().any(|change| remaining.iter().any(|other| other.path == change.path))
+    let configured = Vec::from_iter(kept.iter().filter(|change| value_at(edit.inputs, change.path.steps()).is_some()));
+    let mut hint = if configured.is_empty() {
+        "`pulumi up --refresh` undoes such a change, unless its path is in `ignoreChanges`".to_owned()
+    } else {
+        let risk = if refreshed_action == Action::Replace { ", which may replace the object" } else { "" };
+        message += &format!(" The next `pulumi up` resets {}{risk}.", quote_paths(request, configured, edit));
+        "to keep a change for good, copy it into the program or list it in `ignoreChanges`".to_owned()
+    };
+
+    if request.is_script() {
+        hint += ". If the server made the change, the script can declare that with `x-computed` or `x-equality`";
+    }
+    Hinted::new(message).or_hint(hint)
+}
+
+/// Lists the paths of `changes`, without the entries that the provider copies to a map such as `tagsAll`.
+fn quote_paths<'c>(
+    request: &EngineRequest,
+    changes: impl IntoIterator<Item = &'c OutsideChange>,
+    edit: &ResourceEdit<'_>,
+) -> String {
+    let paths = Vec::from_iter(changes.into_iter().map(|change| &change.path));
+    let is_computed = |path: &PropertyPath| {
+        path.first_property().and_then(|name| request.fields().by_pulumi(name)).is_some_and(|field| field.computed)
+    };
+    let is_copy = |path: &PropertyPath| {
+        let [_, key] = path.steps() else { return false };
+        is_computed(path) && paths.iter().any(|other| !is_computed(other) && other.steps().last() == Some(key))
+    };
+
+    let shown = paths.iter().filter(|path| !is_copy(path)).map(|path| format!("`{}`", shown_path(request, path, edit)));
+    Vec::from_iter(BTreeSet::from_iter(shown)).join(", ")
 }
 
 /// Returns the inputs whose values differ between two states.
@@ -202,28 +271,24 @@ fn changed_inputs<'a>(
     Vec::from_iter(inputs.filter(|field| differs(field, &stored.value, &current.value))).into_iter()
 }
 
-/// Returns a path for `ignoreChanges`. It leaves out a final index, and the map keys of a secret.
+/// Returns a path for `ignoreChanges`. It leaves out the map keys of a secret.
 fn shown_path(request: &EngineRequest, path: &PropertyPath, edit: &ResourceEdit<'_>) -> PropertyPath {
     let property = path.first_property().unwrap_or_default();
     let is_secret = request.fields().by_pulumi(property).is_some_and(|field| field.sensitive)
         || edit.outputs.get(property).is_some_and(PropertyValue::contains_secret);
 
-    let mut path = if is_secret { declared_prefix(path, request.fields()) } else { path.clone() };
-    while matches!(path.steps().last(), Some(PropertyStep::Index(_))) {
-        path.pop();
-    }
-    path
+    if is_secret { declared_prefix(path, request.fields()) } else { path.clone() }
 }
 
-fn drift_error(request: &EngineRequest, names: &str, refreshed_action: Action, is_derived: bool) -> RequestError {
+fn drift_error(
+    request: &EngineRequest,
+    changes: &[OutsideChange],
+    edit: &ResourceEdit<'_>,
+    refreshed_action: Action,
+    keep: &str,
+) -> RequestError {
+    let names = quote_paths(request, changes, edit);
     let message = format!("the update could undo a change that was made outside Pulumi, in {names}.");
-    let keep = if is_derived {
-        "the provider sets such a value even if it is in `ignoreChanges`. To keep the change, copy it into an input \
-         that is not ignored"
-    } else {
-        "to keep the change, copy it into the program or list it in `ignoreChanges`. Use that option if another \
-         resource made the change"
-    };
     let undo = match refreshed_action {
         Action::Replace => "Undoing it replaces the object, which `pulumi preview --refresh` shows",
         _ => "To preview and undo it, run `pulumi up --refresh`",

@@ -18,7 +18,7 @@ use crate::request::identity_id::{parse_short_identity, takes_id_from_identity, 
 use crate::request::recovery::{CurrentState, current_state, stored_status};
 use crate::request::takeover::is_foreign;
 use crate::resource::{AppliedResource, PriorState, ReadResult, ResourceEdit};
-use crate::state::{self, ResourceStatus, unconfirmed_inputs};
+use crate::state::{self, ResourceStatus, kept_changes, unconfirmed_inputs};
 use crate::translate::inputs;
 
 /// Reads a resource. Returns `None` if it does not exist.
@@ -135,6 +135,11 @@ async fn refresh(
     state::keep_order(request.conventions(), &mut applied.outputs, properties, request.fields());
     if stored_status(request, properties)? == ResourceStatus::Tainted {
         ResourceStatus::Tainted.write_to(&mut applied.outputs)?;
+    }
+
+    // The outputs can still contradict the inputs.
+    if matches!(kept_changes::read(properties), Ok(Some(_))) {
+        kept_changes::write(&mut applied.outputs, &[], false)?;
     }
 
     // A read confirms none of these values, so the next update must still send them.

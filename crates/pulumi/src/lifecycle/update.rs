@@ -7,7 +7,7 @@ use super::action::update_action;
 use super::ignored::read_ignored;
 use crate::assets;
 use crate::comparison::warn_if_id_changed;
-use crate::deployment::Damage;
+use crate::deployment::{Damage, Drift};
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::replacement::{self, Replacements};
@@ -15,7 +15,7 @@ use crate::request::EngineRequest;
 use crate::request::former_type::{needs_rewrite, rewrite_outputs};
 use crate::request::recovery::{CurrentState, current_state, may_finish_creation, stored_status};
 use crate::request::resend::with_unconfirmed_inputs;
-use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
+use crate::resource::{KeptChanges, PriorState, ResourceEdit, ResourcePlan};
 use crate::state::ResourceStatus;
 
 pub(crate) async fn update(
@@ -37,7 +37,8 @@ pub(crate) async fn update(
     let damage = request.progress().damage;
     let force_refresh = is_retry || damage == Some(Damage::Shown);
 
-    let (prior, mut refreshed) = match current_state(request, &stored, edit, force_refresh).await? {
+    let current = current_state(request, &stored, edit, force_refresh).await?;
+    let (prior, mut refreshed) = match request.without_kept_changes(current, &stored, edit)? {
         CurrentState::Stored(prior) => (prior, false),
         CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => (prior, true),
         CurrentState::Gone => {
@@ -85,8 +86,10 @@ pub(crate) async fn update(
         plan = plan_update(request, prior, edit).await?;
     }
 
-    if !refreshed && !only_state_changes && !request.is_preview() {
-        plan = with_server_values(request, plan, edit).await?;
+    // A kept value can become an output, so the preview needs it too, to name the dependents that it changes.
+    let drift = request.with_progress(|progress| std::mem::take(&mut progress.drift));
+    if !only_state_changes && (!drift.kept.is_empty() || (!refreshed && !request.is_preview())) {
+        plan = with_drift(request, plan, drift, edit).await?;
     }
 
     if plan.action == Action::Replace {
@@ -123,22 +126,27 @@ async fn plan_update(
     with_unconfirmed_inputs(request, plan, edit).await
 }
 
-/// Plans again with the values that Diff has read and that the program leaves to the server, as Terraform would.
-async fn with_server_values(
+/// Plans again with the values that Diff has read, so that the update leaves them as they are.
+async fn with_drift(
     request: &EngineRequest,
     plan: ResourcePlan,
+    Drift { server_values, kept }: Drift,
     edit: &ResourceEdit<'_>,
 ) -> Result<ResourcePlan, RequestError> {
-    let values = request.with_progress(|progress| std::mem::take(&mut progress.server_values));
-    if values.is_empty() {
+    if server_values.is_empty() {
         return Ok(plan);
     }
 
     let mut prior = plan.stored_prior();
-    for (name, value) in values {
+    for (name, value) in server_values {
         prior.value = prior.value.with_attribute(name, value);
     }
-    plan_update(request, prior, edit).await
+
+    let ignored = [edit.ignored, &kept].concat();
+    let keeping = plan_update(request, prior, &ResourceEdit { ignored: &ignored, ..*edit }).await?;
+
+    let kept = (!kept.is_empty()).then(|| KeptChanges::new(&plan, kept, edit.inputs));
+    Ok(ResourcePlan { kept, ..keeping })
 }
 
 fn unplanned_replacement_error(request: &EngineRequest, plan: &ResourcePlan) -> RequestError {

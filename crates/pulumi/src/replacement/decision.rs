@@ -128,7 +128,8 @@ pub(super) async fn diff_edit(
     }
 
     let force_refresh = false;
-    let mut current = current_state(request, &stored, edit, force_refresh).await?;
+    let current = current_state(request, &stored, edit, force_refresh).await?;
+    let mut current = request.without_kept_changes(current, &stored, edit)?;
     if let Some(exposure) = exposure {
         // The object may have been deleted along with a replaced dependency.
         current = check_dependent(request, replacements, current, edit, exposure).await?;

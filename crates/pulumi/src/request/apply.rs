@@ -64,7 +64,9 @@ impl EngineRequest {
             Some(state) => Some((state, ResourceStatus::Unconfirmed(AttemptedChanges::new()))),
         };
         let encoded = match outcome {
-            Some((state, status)) if !provider_failed => Some((self.encode_state(&state)?, status)),
+            Some((state, status)) if !provider_failed => {
+                Some((self.encode_result(&plan, &state, status != ResourceStatus::Ready)?, status))
+            }
             outcome => self.encode_failure(&plan, outcome).await?,
         };
         let Some((applied, status)) = encoded else { return Err(self.provider_error(&reasons)) };
@@ -93,7 +95,8 @@ impl EngineRequest {
             return Ok(None);
         }
 
-        let mut applied = self.encode_state(&state)?;
+        let has_failed = true;
+        let mut applied = self.encode_result(plan, &state, has_failed)?;
         unconfirmed_inputs::write(&mut applied.outputs, &unconfirmed)?;
         Ok(Some((applied, status)))
     }

@@ -9,6 +9,7 @@ pub(crate) mod former_type;
 mod identity;
 pub(crate) mod identity_id;
 mod invalid_utf8;
+mod kept_changes;
 mod plan;
 mod prior_state;
 mod provider_call;
@@ -273,6 +274,11 @@ impl EngineRequest {
     /// Returns `true` if the provider is a third-party Terraform provider.
     pub(crate) fn is_bridged(&self) -> bool {
         self.conventions() == Conventions::GoBridge
+    }
+
+    /// Returns `true` if the provider is neither bridged nor written in Rust.
+    pub(crate) fn is_script(&self) -> bool {
+        !self.is_bridged() && !self.package.options.rereads_failed_updates
     }
 
     /// Returns `true` if the resource exists only in the state, so that it cannot conflict with another or be lost.

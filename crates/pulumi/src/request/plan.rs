@@ -102,6 +102,7 @@ impl EngineRequest {
             identity,
             legacy: response.legacy_type_system,
             resend: Resend::default(),
+            kept: None,
         })
     }
 
@@ -141,6 +142,7 @@ impl EngineRequest {
             identity: None,
             legacy: true,
             resend: Resend::default(),
+            kept: None,
         })
     }
 
@@ -214,7 +216,9 @@ impl EngineRequest {
 
     /// Returns the planned outputs, including unknown values.
     pub(crate) fn preview_outputs(&self, plan: &ResourcePlan) -> PropertyMap {
-        let planned = timeouts::restore_timeouts(plan.planned.clone(), plan.timeouts.as_ref());
+        let planned =
+            plan.kept.as_ref().map_or_else(|| plan.planned.clone(), |it| it.hide(&plan.planned, self.fields()));
+        let planned = timeouts::restore_timeouts(planned, plan.timeouts.as_ref());
         outputs::for_programs(outputs::root(&planned, self.fields()))
     }
 

@@ -19,7 +19,7 @@ use crate::deployment::RefreshStatus;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
-use crate::state::{self, AttemptedChanges, ResourceStatus, attempted_secrets};
+use crate::state::{self, AttemptedChanges, ResourceStatus, attempted_secrets, kept_changes};
 use crate::translate::outputs;
 
 /// The environment variable that lists the resources to untaint, as comma-separated names or URNs.
@@ -268,7 +268,8 @@ async fn state_before_unmarked_failure(
     edit: &ResourceEdit<'_>,
     is_retry: bool,
 ) -> Option<PriorState> {
-    if !request.is_bridged() || edit.old_inputs.is_empty() {
+    let has_kept_changes = || matches!(kept_changes::read(edit.outputs), Ok(Some(_)));
+    if !request.is_bridged() || edit.old_inputs.is_empty() || has_kept_changes() {
         return None;
     }
 

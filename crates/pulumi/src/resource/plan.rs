@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::planning::{Action, same_value};
+use denobridge_sdk_gen::PropertyPath;
 
 use super::prior_state::PriorState;
 use crate::property_value::PropertyMap;
@@ -26,6 +27,20 @@ pub(crate) struct ResourcePlan {
     pub(crate) identity: Option<Value>,
     pub(crate) legacy: bool,
     pub(crate) resend: Resend,
+    pub(crate) kept: Option<KeptChanges>,
+}
+
+/// The outside changes that an update leaves as they are.
+#[derive(Clone, Debug)]
+pub(crate) struct KeptChanges {
+    /// The paths of the changes to values that the program does not set.
+    pub(crate) unconfigured: Vec<PropertyPath>,
+    /// Whether the program sets one of the changed values.
+    pub(crate) has_configured: bool,
+    /// The state before the update, without the changes.
+    pub(crate) stored: Value,
+    /// The state that the update would have without the changes.
+    pub(crate) planned: Value,
 }
 
 /// The part of a plan that results from an earlier failure.

@@ -10,6 +10,7 @@
 
 pub(crate) mod attempted_secrets;
 pub(crate) mod go_bridge;
+pub(crate) mod kept_changes;
 pub(crate) mod moved_secrets;
 mod names;
 pub(crate) mod older;

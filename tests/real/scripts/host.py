@@ -47,6 +47,7 @@ class Instance:
     ignore_changes: tuple[str, ...] = ()
     # The Terraform type of a third-party resource of the same name, whose object this one takes over.
     former_type: str | None = None
+    create_timeout: str | None = None
 
 
 Program = dict[str, Instance]

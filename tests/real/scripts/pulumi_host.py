@@ -66,6 +66,8 @@ class PulumiHost(Host):
             options["import"] = instance.import_id
         if instance.ignore_changes:
             options["ignoreChanges"] = instance.ignore_changes
+        if instance.create_timeout:
+            options["customTimeouts"] = {"create": instance.create_timeout}
         if instance.former_type:
             token = self._pulumi.packages[provider_of(instance.former_type)].token(instance.former_type)
             options["aliases"] = [f"urn:pulumi:dev::test::{token}::{name}"]

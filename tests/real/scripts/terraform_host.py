@@ -67,6 +67,8 @@ class TerraformHost(Host):
             body = self._body(instance.props, self._schemas[kind]["block"])
             if lifecycle := _lifecycle(instance):
                 body += ["lifecycle {", *lifecycle, "}"]
+            if instance.create_timeout:
+                body += ["timeouts {", f'create = "{instance.create_timeout}"', "}"]
 
             lines += [f'resource "{kind}" "{name}" {{', *body, "}"]
             if instance.import_id:

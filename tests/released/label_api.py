@@ -12,6 +12,9 @@ from typing import Any
 
 from sandbox import Sandbox
 
+# While this file exists, the API applies each write but responds with an error.
+FAILURE_MARKER = "writes.fail"
+
 
 class _Handler(BaseHTTPRequestHandler):
     def __init__(self, folder: Path, defaults: dict[str, Any], *arguments: Any) -> None:
@@ -52,7 +55,10 @@ class _Handler(BaseHTTPRequestHandler):
         label["color"] = label["color"].lower()
 
         self._file(label["id"]).write_text(json.dumps(label))
-        self._respond(label)
+        if (self._folder / FAILURE_MARKER).exists():
+            self.send_error(500)
+        else:
+            self._respond(label)
 
     def _respond(self, label: Any) -> None:
         self.send_response(404 if label is None else 200)

@@ -18,7 +18,19 @@ REPOSITORY = isolation.REPOSITORY
 RELEASES = HERE / "releases"
 
 # The releases, from the oldest to the latest.
-ORDER = ["59e89c7", "7206604", "ad9b42e", "52c0a16", "94eb9e9", "d556064", "1dc2cd5", "8620df1", "feb2e41", "0ef0997"]
+ORDER = [
+    "59e89c7",
+    "7206604",
+    "ad9b42e",
+    "52c0a16",
+    "94eb9e9",
+    "d556064",
+    "1dc2cd5",
+    "8620df1",
+    "feb2e41",
+    "0ef0997",
+    "0e18c94",
+]
 
 # Fixtures contain this placeholder instead of the sandbox path.
 ROOT = b"@ROOT@"

@@ -2,17 +2,20 @@
 
 import filecmp
 import json
+import os
 import shutil
+import signal
 import subprocess
 import sys
 import time
 import zipfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from create_records import cache_folder, store_records
 from isolation import write_script
-from label_api import label_api
+from label_api import FAILURE_MARKER, label_api
 from sandbox import BINARY, HERE, REPOSITORY, Sandbox, tool
 
 PACKAGES = {
@@ -47,8 +50,10 @@ def terraform(box: Sandbox) -> None:
     box.link_plugins()
     # Recordings of wrapped providers cannot be replayed, so the first apply excludes that provider.
     _record(box, "create")
+    # Only the second apply runs the policy.
+    box.env["DENOBRIDGE_INTEGRATIONS"] = ""
     box.run("terraform apply -auto-approve -target=denobridge_resource.record -target=infra_database.people")
-    del box.env["DENOBRIDGE_RECORD"]
+    del box.env["DENOBRIDGE_RECORD"], box.env["DENOBRIDGE_INTEGRATIONS"]
     box.run("denobridge run --integrations integrations.toml -- terraform apply -auto-approve")
     (box.work / "heard.jsonl").unlink()
 
@@ -223,13 +228,16 @@ def openapi(box: Sandbox) -> None:
 
 
 def sdks(box: Sandbox) -> None:
-    """SDKs with embedded scripts, scripts from Git, both editions and a language, and a stack that uses them."""
+    """SDKs with embedded scripts, scripts from Git, an edition and a language, and a stack that uses them.
+
+    Up to 0.9.0, `cloned` had edition 1, and the others had edition 2.
+    """
     template = (box.work / "field.ts.txt").rename(box.root / "field.ts.txt").read_text()
-    for folder, edition in (("embedded", 2), ("repository/cloned", 1), ("work/farm", 2)):
+    for folder, edition in (("embedded", {}), ("repository/cloned", {}), ("work/farm", {"edition": 3})):
         package = box.root / folder
         package.mkdir(parents=True)
         (package / "field.ts").write_text(template.replace("PACKAGE", package.name))
-        manifest = {"version": "1.0.0", "edition": edition, "permissions": {"*": ["write=journal"]}}
+        manifest = {"version": "1.0.0", **edition, "permissions": {"*": ["write=journal"]}}
         (package / "denobridge.json").write_text(json.dumps(manifest))
 
     _init(box)
@@ -429,7 +437,10 @@ def accounts(box: Sandbox) -> None:
 
 
 def respelled(box: Sandbox) -> None:
-    """Packages without an edition whose dynamic values have respelled fields: embedded, from Git and in a folder."""
+    """Packages without an edition whose dynamic values have respelled fields: embedded, from Git and in a folder.
+
+    Only 0.9.0 has this data. Later releases refuse such packages, so `SCENARIOS` omits it.
+    """
     script = (box.work / "queue.ts.txt").rename(box.root / "queue.ts.txt")
     for folder in ("embedded", "repository/cloned", "site"):
         package = box.work / folder
@@ -462,6 +473,61 @@ def members(box: Sandbox) -> None:
     _deploy_with_both_tools(box)
 
 
+def killed(box: Sandbox) -> None:
+    """The records of three creates for each tool, from a run that was killed before it had saved any state."""
+    (box.work / "site/ticket.ts.txt").rename(box.work / "site/ticket.ts")
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("denobridge dev ./site")
+    box.run("terraform init")
+    _init(box)
+
+    (box.work / "blocked").touch()
+    for name, command in (("terraform", "apply -auto-approve"), ("pulumi", "up --yes --skip-preview")):
+        _kill_during_creates(box, f"{name} {command}")
+        (box.work / "journal").rename(box.work / f"{name}.journal")
+    store_records(box)
+    (box.work / "blocked").unlink()
+
+    # Drop the states, as if no backend had received the finished create.
+    for file in [*box.work.glob("*terraform.tfstate*"), box.work / "Pulumi.dev.yaml"]:
+        file.unlink()
+
+    (box.home / ".terraform.d").rename(box.work / LAUNCHER_DIR)
+    _replace_executables(box)
+
+
+def embedded_rest(box: Sandbox) -> None:
+    """An SDK that embeds a REST package, and a stack with `created_unreadable`, `server_settings` and the attempted
+    values of two failed updates. The program has been reverted."""
+    package = (box.work / "site").rename(box.root / "site")
+    (package / "label.ts.txt").rename(package / "label.ts")
+    _init(box, "classic")
+    _generate_sdk(box, "site", "../site --embed-scripts")
+    program = box.read("Pulumi.yaml")
+
+    with label_api(box):
+        box.up()
+
+        # The provider can neither write nor read a directory.
+        server = box.work / "server-resized.json"
+        backup = server.rename(box.root / server.name)
+        server.mkdir()
+        (box.work / FAILURE_MARKER).touch()
+
+        box.edit("Pulumi.yaml", "first password", "second password")
+        box.edit("Pulumi.yaml", "size: 1", "size: { fn::secret: 2 }")
+        box.up(fails=True)
+
+    # Both servers have applied the updates in spite of the errors.
+    (box.work / FAILURE_MARKER).unlink()
+    server.rmdir()
+    backup.rename(server)
+    box.edit(server.name, '"size": 1', '"size": 2')
+
+    (box.work / "Pulumi.yaml").write_text(program)
+    _export(box)
+
+
 SCENARIOS = {
     "terraform": terraform,
     "scripts": scripts,
@@ -487,8 +553,9 @@ SCENARIOS = {
     "session": session,
     "rust_provider": rust_provider,
     "accounts": accounts,
-    "respelled": respelled,
     "members": members,
+    "killed": killed,
+    "embedded_rest": embedded_rest,
 }
 
 
@@ -513,6 +580,40 @@ def _deploy_with_both_tools(box: Sandbox) -> None:
     _replace_executables(box)
 
 
+def _kill_during_creates(box: Sandbox, command: str) -> None:
+    """Kills a tool once each create of `projects/killed` has got as far as it can."""
+    journal = box.work / "journal"
+    journal.touch()
+
+    def is_ready() -> bool:
+        records = [file.read_text() for file in set(cache_folder(box).glob("*")) - earlier]
+        has_ids = all(any(f'"{progress}-' in record for record in records) for progress in ("reported", "returned"))
+        return has_ids and len(journal.read_text().splitlines()) == 3
+
+    earlier = set(cache_folder(box).glob("*"))
+    deadline = time.monotonic() + box.timeout_seconds
+
+    with subprocess.Popen(
+        command.split(), cwd=box.work, env=box.env, stdout=subprocess.DEVNULL, start_new_session=True
+    ) as process:
+        try:
+            while not is_ready():
+                if process.poll() is not None or time.monotonic() > deadline:
+                    raise RuntimeError(f"`{command}` did not record its creates")
+                time.sleep(0.1)
+        finally:
+            process.kill()
+            _kill_session(process.pid)
+
+
+def _kill_session(leader: int) -> None:
+    """Kills the processes that a tool has started. Pulumi gives each plugin its own process group."""
+    for pid in map(int, subprocess.check_output(["ps", "-A", "-o", "pid="]).split()):
+        with suppress(ProcessLookupError):
+            if os.getsid(pid) == leader:
+                os.kill(pid, signal.SIGKILL)
+
+
 def _init(box: Sandbox, *packages: str, plugin: str = PLUGIN) -> None:
     box.run("pulumi stack init dev")
     for name in packages:
@@ -524,6 +625,8 @@ def _generate_sdk(box: Sandbox, name: str, arguments: str, *, plugin: str = PLUG
 
 
 def _check_and_deploy(box: Sandbox, **server_defaults: int) -> None:
+    box.edit("forge/_api.ts", "baseUrl: url,", "baseUrl: url,\n  verifyPath: false,")
+
     with label_api(box, **server_defaults):
         box.run("denobridge check forge --probe --fix --allow-requested --yes")
         _init(box)

@@ -7,23 +7,7 @@ from sandbox import ORDER, RELEASES, REPOSITORY
 ARCHIVE = RELEASES / ORDER[-1] / "manual.tar.gz"
 
 # Start with an empty list after each release.
-DIFFERENCES: list[Difference] = [
-    Difference(
-        case="manual/rest",
-        file="docs/scripts/rest.md",
-        old='hint: import it with the ID "web/1", or list its type in DENOBRIDGE_ADOPT',
-        new='The object "web/1" matches this resource, but the state has that ID as',
-        step="A refused REST create names the resource that owns the object",
-    ),
-    # The case makes a new object unreadable on purpose, and expects a warning.
-    Difference(
-        case="manual/rest",
-        file="tests/cases/manual/rest/steps.sh",
-        old='terraform apply -auto-approve > apply.log || return\n  grep "The new object cannot be read yet"',
-        new='! terraform apply -auto-approve > apply.log 2>&1 || return\n  grep "The new object cannot be read"',
-        step="A REST write now fails unless a read shows it",
-    ),
-]
+DIFFERENCES: list[Difference] = []
 
 
 def newest_changes() -> str:

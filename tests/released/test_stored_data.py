@@ -9,6 +9,7 @@ from collections import Counter
 
 import pytest
 import yaml
+from create_records import restore_records
 from isolation import write_cli_config
 from label_api import label_api
 from sandbox import RELEASES
@@ -45,7 +46,9 @@ since_0_5 = releases_with("launcher")
 since_0_6 = releases_with("workspace")
 since_0_7 = releases_with("session")
 since_0_8 = releases_with("accounts")
-since_0_9 = releases_with("respelled")
+only_0_9 = releases_with("respelled")
+since_0_9 = releases_with("members")
+since_0_10 = releases_with("killed")
 
 
 def json_lines(text):
@@ -348,6 +351,9 @@ def test_generated_package_applies_its_fixes(box):
     # Only the stored fix makes the server's color equal to the configured one.
     with label_api(box):
         box.run("pulumi preview --refresh --expect-no-changes")
+
+        # Since 0.10.0, a different object on another port counts as someone else's.
+        box.env["DENOBRIDGE_ACCEPT_SETTINGS"] = "url"
         (box.work / "forge/tag.fixes.json").write_text("{}")
         assert "no changes were expected" in box.run("pulumi preview --refresh --expect-no-changes", fails=True)
 
@@ -357,7 +363,7 @@ def regenerate(box):
     file = box.work / "forge/generator.json"
     settings = json.loads(file.read_text())
 
-    if not all(settings.get(switch) for switch in GENERATOR_SWITCHES):
+    if settings.get("format") != 2 and not all(settings.get(switch) for switch in GENERATOR_SWITCHES):
         files = {path: path.read_bytes() for path in box.work.glob("forge/**/*") if path.is_file()}
         assert 'add `"format": 2`' in box.run(GENERATE, fails=True)
         assert {path: path.read_bytes() for path in box.work.glob("forge/**/*") if path.is_file()} == files
@@ -817,7 +823,7 @@ def test_rust_provider_finishes_a_create_and_restores_an_identity(box):
         assert box.read(f"{name}.account") == name
 
 
-@since_0_9
+@only_0_9
 @pytest.mark.parametrize("reinstall", [False, True], ids=["stored", "reinstalled"])
 def test_stored_packages_keep_their_spelling(box, reinstall):
     open_stack(box, "respelled")
@@ -845,7 +851,7 @@ def test_stored_packages_keep_their_spelling(box, reinstall):
     assert box.read("journal").endswith("delete last\ndelete cloned\ndelete renamed\n")
 
 
-@since_0_9
+@only_0_9
 def test_new_edition_outdates_embedded_scripts(box):
     open_stack(box, "respelled")
     box.run("denobridge install pulumi")
@@ -862,7 +868,7 @@ def keep_names(box, package):
         box.edit(f"{package}/queue.ts", f"{end},", f'{end}.meta({{ "x-keep-names": true }}),')
 
 
-@since_0_9
+@only_0_9
 def test_kept_names_change_no_terraform_dependent(box):
     box.restore("respelled")
     (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
@@ -878,7 +884,7 @@ def test_kept_names_change_no_terraform_dependent(box):
         assert '{"hostName":"one"' in box.run("terraform output -raw shards")
 
 
-@since_0_9
+@only_0_9
 @pytest.mark.parametrize("flags", ["", "--refresh"])
 def test_kept_names_change_no_pulumi_dependent(box, flags):
     open_stack(box, "respelled")
@@ -897,7 +903,7 @@ def test_kept_names_change_no_pulumi_dependent(box, flags):
     assert '"max_size":50' in box.read("journal")
 
 
-@since_0_9
+@only_0_9
 def test_late_mark_gives_scripts_the_declared_names(box):
     box.restore("respelled")
     (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
@@ -914,7 +920,7 @@ def test_late_mark_gives_scripts_the_declared_names(box):
     assert box.read("journal").endswith("one\none\n")
 
 
-@since_0_9
+@only_0_9
 def test_respelled_folder_opens_after_its_step(box):
     box.restore("respelled")
     (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
@@ -931,7 +937,7 @@ def test_respelled_folder_opens_after_its_step(box):
         assert "0 added, 0 changed, 0 destroyed" in box.run(f"terraform apply -auto-approve -no-color {flags}")
 
 
-@since_0_9
+@only_0_9
 def test_upgrade_step_renames_stored_pulumi_outputs(box):
     open_stack(box, "respelled")
     box.run("denobridge install pulumi")
@@ -984,6 +990,101 @@ def test_created_props_detect_a_first_write_only_value(box):
 
     # Without the record, the objects would count as imported, and the value would only be stored.
     assert re.findall(r"^create .*", box.read("journal"), re.MULTILINE) == ["create terraform", "create pulumi"]
+
+
+def assert_killed_creates_are_not_repeated(box, tool, output):
+    """Checks the output of the retry, and returns the ID of the object that it must have adopted."""
+    ids = {progress: identifier for identifier, progress in re.findall(r"((\w+)-\S+)", box.read(f"{tool}.journal"))}
+    assert box.read("journal") == f"finish {ids['reported']}\n"
+
+    message = " ".join(output.split())
+    assert "An earlier create with these props ended without an ID" in message
+    assert f'An interrupted run created the object "{ids["returned"]}"' in message
+
+    return ids["reported"]
+
+
+@since_0_10
+def test_killed_terraform_run_causes_no_duplicate(box):
+    box.restore("killed")
+    restore_records(box)
+
+    output = box.run("terraform apply -auto-approve -no-color", fails=True)
+
+    adopted = assert_killed_creates_are_not_repeated(box, "terraform", output)
+    (resource,) = json.loads(box.read("terraform.tfstate"))["resources"]
+    assert [instance["attributes"]["id"] for instance in resource["instances"]] == [adopted]
+
+
+@since_0_10
+def test_killed_pulumi_run_causes_no_duplicate(box):
+    box.restore("killed")
+    restore_records(box)
+    box.run("pulumi stack init dev")
+
+    output = box.run("pulumi up --yes --skip-preview --continue-on-error", fails=True)
+
+    adopted = assert_killed_creates_are_not_repeated(box, "pulumi", output)
+    assert [resource["id"] for resource in resources(box).values()] == [adopted]
+
+
+def labels(box):
+    """Returns the labels on the server, by color."""
+    stored = [json.loads(file.read_text()) for file in box.work.glob("label-*.json")]
+    return {label["color"]: label for label in stored}
+
+
+# Skips the resources whose updates have failed.
+ONLY_BUG = "--target=**::bug"
+
+
+@since_0_10
+def test_embedded_rest_package_runs_without_its_folder(box):
+    open_stack(box, "embedded_rest")
+    stored = labels(box)["00aabb"]
+
+    with label_api(box):
+        assert "since its SDK was generated" not in box.run(f"pulumi preview --expect-no-changes {ONLY_BUG}")
+
+        box.edit("Pulumi.yaml", "00aabb", "ffaabb")
+        box.run(f"pulumi up --yes --skip-preview {ONLY_BUG}")
+
+    assert labels(box)["ffaabb"] == stored | {"color": "ffaabb"}
+
+
+@since_0_10
+def test_private_entries_detect_a_server_and_a_first_value(box):
+    open_stack(box, "embedded_rest")
+    file = f"label-{labels(box)['00aabb']['id']}.json"
+
+    with label_api(box):
+        # The path makes the URL new even if the port is the release's. `uploadUrl` still matches its stored hash.
+        box.env["FORGE_URL"] += "/other"
+        box.edit(file, "00aabb", "someone else's")
+        assert re.search(r"DENOBRIDGE_ACCEPT_SETTINGS=url\s", box.run(f"pulumi preview {ONLY_BUG}", fails=True))
+        box.edit(file, "someone else's", "00aabb")
+
+        # Without `created_unreadable`, the object could have the value already, and would only be updated.
+        box.edit("Pulumi.yaml", "00aabb", "00aabb, templateName: first")
+        assert "1 to replace" in box.run(f"pulumi preview {ONLY_BUG}")
+
+
+@since_0_10
+def test_attempted_values_are_encrypted_and_reverted(box):
+    open_stack(box, "embedded_rest")
+
+    with label_api(box):
+        # Only `unconfirmedSecrets` shows that the server's size is a secret.
+        box.run("pulumi refresh --yes --skip-preview")
+        server = resources(box)["failedServer"]
+        assert server["inputs"]["size"]["plaintext"] == server["outputs"]["size"]["plaintext"] == "2"
+
+        # Only `unconfirmedInputs` shows that the server may have another password than the state and the program.
+        assert labels(box)["ccddee"]["password"] == "second password"
+        box.up()
+
+    assert labels(box)["ccddee"]["password"] == "first password"
+    assert json.loads(box.read("server-resized.json"))["size"] == 1
 
 
 def test_try_state(box):

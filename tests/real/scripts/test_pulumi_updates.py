@@ -32,6 +32,19 @@ export default resource(Props).methods({
 });
 """
 
+VOLUME = """
+const labels = z.record(z.string(), z.string());
+const Props = z.object({ zone: z.string().meta({ "x-replaces": true }), size: z.number(), labels });
+const write = ({ props }) => (save("volume", props), { id: "volume", state: { allLabels: props.labels } });
+
+export default resource(Props, z.object({ allLabels: labels })).methods({
+  create: write,
+  read: () => ({ props: load("volume"), state: { allLabels: load("volume").labels } }),
+  update: write,
+  delete: () => remove("volume"),
+});
+"""
+
 
 def account(password="first", **props):
     defaults = {"team": "red", "name": "alice", "role": "reader", "login": {"password": password}}
@@ -78,6 +91,23 @@ def test_update_keeps_drift(deployed):
     deployed.apply(account("third")).check()
     assert drifting_props(deployed) == ["reader", {"seen": "1"}]
     assert deployed.apply(account("third")).check().applied == {}
+
+
+@pytest.mark.warns("differs from the program")
+def test_kept_drift_leads_to_no_replacement_or_removal(host):
+    file_package.install(host, {"volume": VOLUME})
+
+    def apply(size):
+        return host.apply({"main": Instance("Volume", {"zone": "a", "size": size, "labels": {"own": "1"}})}).check()
+
+    apply(1)
+    changed = {"zone": "b", "labels": {"own": "1", "seen": "1"}}
+    file_package.save(host, "volume", changed | {"size": 1})
+
+    for size in (2, 3):
+        assert "Undoing it replaces the object" in apply(size).diagnostics
+        assert apply(size).applied == {}
+        assert file_package.load(host, "volume") == changed | {"size": size}
 
 
 def drifting_props(host):

@@ -38,6 +38,7 @@ use crate::errors::PackageError;
 use crate::options::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::CheckFailure;
+use crate::resource::KeptPaths;
 use crate::sdk_context::SdkContext;
 
 /// The engine's command and environment. The default value isolates an instance from both, for replays and tests.
@@ -161,7 +162,7 @@ pub(crate) struct Drift {
     /// The values that take the place of the stored ones.
     pub(crate) server_values: ServerValues,
     /// The paths at which those values also take the place of the inputs.
-    pub(crate) kept: Vec<PropertyPath>,
+    pub(crate) kept: KeptPaths,
 }
 
 /// A change that the replacement of a dependency has made to a kept object.

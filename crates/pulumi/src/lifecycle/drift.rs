@@ -18,7 +18,7 @@ use crate::errors::RequestError;
 use crate::property_value::PropertyValue;
 use crate::request::EngineRequest;
 use crate::request::recovery::{attempted_changes, find_object};
-use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
+use crate::resource::{KeptPaths, PriorState, ResourceEdit, ResourcePlan};
 
 /// Returns the outside changes that the update must keep. `plan` starts from the stored state.
 ///
@@ -49,7 +49,7 @@ pub(super) async fn check_drift(
     };
 
     let mut drift =
-        Drift { server_values: without_released_entries(request, plan, &stored, &current), kept: Vec::new() };
+        Drift { server_values: without_released_entries(request, plan, &stored, &current), kept: KeptPaths::default() };
     if is_refreshed(request) {
         // A refresh is the way out of a refusal, so it must not lead to another.
         return Ok(drift);
@@ -146,7 +146,7 @@ async fn plan_with_drift(
     plan: &ResourcePlan,
     current: &PriorState,
     edit: &ResourceEdit<'_>,
-) -> Result<Option<(ResourcePlan, Vec<PropertyPath>)>, RequestError> {
+) -> Result<Option<(ResourcePlan, KeptPaths)>, RequestError> {
     let stored = plan.stored_prior();
     if changed_inputs(request, &stored, current).next().is_none() {
         return Ok(None);
@@ -164,25 +164,25 @@ async fn plan_with_drift(
         return Err(drift_error(request, &touched, edit, fresh.action, fix));
     }
     if untouched.is_empty() {
-        return Ok((fresh.action == Action::Update).then_some((fresh, Vec::new())));
+        return Ok((fresh.action == Action::Update).then_some((fresh, KeptPaths::default())));
     }
 
-    let kept = Vec::from_iter(untouched.iter().map(|change| change.path.clone()));
-    let keeping = request.speculative_plan(current, edit.inputs.clone(), &[edit.ignored, &kept].concat()).await;
+    let kept = split_kept_paths(request, &untouched, &fresh, edit);
+    let keeping = request.speculative_plan(current, edit.inputs.clone(), &kept.with_ignored(edit.ignored)).await;
     let Some(keeping) = keeping.ok().filter(|keeping| keeping.action != Action::Replace) else {
         let fix = "the provider cannot update the object and leave that value. Copy the change into the program";
         return Err(drift_error(request, &untouched, edit, fresh.action, fix));
     };
 
     let remaining = changes::changed_paths(request.fields(), &keeping, edit);
-    let (undone, untouched): (Vec<_>, Vec<_>) = untouched.into_iter().partition(|change| change.is_in(&remaining));
+    let undone = Vec::from_iter(untouched.into_iter().filter(|change| change.is_in(&remaining)));
     if !undone.is_empty() {
         let fix = "the provider sets such a value even if it is in `ignoreChanges`. To keep the change, copy it into \
                    an input that is not ignored";
         return Err(drift_error(request, &undone, edit, fresh.action, fix));
     }
 
-    request.warn_once(&kept_warning(request, &untouched, edit, fresh.action));
+    request.warn_once(&kept_warning(request, &kept, edit, fresh.action));
     request.flush_log().await;
     Ok(Some((keeping, kept)))
 }
@@ -216,39 +216,57 @@ async fn find_undone_changes(
     (untouched, undone.into_iter().map(|(_, change)| change).collect())
 }
 
+/// Records a change only if the program sets the value, and its repair would not replace the object.
+fn split_kept_paths(
+    request: &EngineRequest,
+    changes: &[OutsideChange],
+    fresh: &ResourcePlan,
+    edit: &ResourceEdit<'_>,
+) -> KeptPaths {
+    let causes = Vec::from_iter(fresh.requires_replace.iter().map(|path| request.fields().to_pulumi(path)));
+    let is_cause = |path: &PropertyPath| causes.iter().any(|cause| cause.contains(path) || path.contains(cause));
+
+    // A script can request a replacement without naming its cause.
+    let is_unexplained = fresh.action == Action::Replace && !changes.iter().any(|change| is_cause(&change.path));
+
+    let is_repaired =
+        |path: &PropertyPath| value_at(edit.inputs, path.steps()).is_some() && !is_cause(path) && !is_unexplained;
+    let (recorded, hidden) = changes.iter().map(|change| change.path.clone()).partition(is_repaired);
+    KeptPaths { recorded, hidden }
+}
+
 /// `refreshed_action` is that of the edit after a refresh.
 fn kept_warning(
     request: &EngineRequest,
-    kept: &[OutsideChange],
+    kept: &KeptPaths,
     edit: &ResourceEdit<'_>,
     refreshed_action: Action,
 ) -> Hinted {
     let name = &request.subject.name;
-    let names = quote_paths(request, kept, edit);
+    let names = quote_paths(request, kept.recorded.iter().chain(&kept.hidden), edit);
+
     let mut message = format!("{name:?} differs from the program in {names}. This update keeps the server's values.");
+    if !kept.recorded.is_empty() {
+        message += &format!(" The next `pulumi up` resets {}.", quote_paths(request, &kept.recorded, edit));
+    }
 
-    let configured = Vec::from_iter(kept.iter().filter(|change| value_at(edit.inputs, change.path.steps()).is_some()));
-    let mut hint = if configured.is_empty() {
-        "`pulumi up --refresh` undoes such a change, unless its path is in `ignoreChanges`".to_owned()
-    } else {
-        let risk = if refreshed_action == Action::Replace { ", which may replace the object" } else { "" };
-        message += &format!(" The next `pulumi up` resets {}{risk}.", quote_paths(request, configured, edit));
-        "to keep a change for good, copy it into the program or list it in `ignoreChanges`".to_owned()
-    };
-
+    let mut hint = format!(
+        "to keep a change for good, copy it into the program or list it in `ignoreChanges`. {}",
+        undo_hint(refreshed_action)
+    );
     if request.is_script() {
         hint += ". If the server made the change, the script can declare that with `x-computed` or `x-equality`";
     }
     Hinted::new(message).or_hint(hint)
 }
 
-/// Lists the paths of `changes`, without the entries that the provider copies to a map such as `tagsAll`.
+/// Lists `paths`, without the entries that the provider copies to a map such as `tagsAll`.
 fn quote_paths<'c>(
     request: &EngineRequest,
-    changes: impl IntoIterator<Item = &'c OutsideChange>,
+    paths: impl IntoIterator<Item = &'c PropertyPath>,
     edit: &ResourceEdit<'_>,
 ) -> String {
-    let paths = Vec::from_iter(changes.into_iter().map(|change| &change.path));
+    let paths = Vec::from_iter(paths);
     let is_computed = |path: &PropertyPath| {
         path.first_property().and_then(|name| request.fields().by_pulumi(name)).is_some_and(|field| field.computed)
     };
@@ -287,14 +305,16 @@ fn drift_error(
     refreshed_action: Action,
     keep: &str,
 ) -> RequestError {
-    let names = quote_paths(request, changes, edit);
+    let names = quote_paths(request, changes.iter().map(|change| &change.path), edit);
     let message = format!("the update could undo a change that was made outside Pulumi, in {names}.");
-    let undo = match refreshed_action {
+    request.hinted_error(Hinted::new(message).or_hint(format!("{keep}. {}", undo_hint(refreshed_action))))
+}
+
+fn undo_hint(refreshed_action: Action) -> &'static str {
+    match refreshed_action {
         Action::Replace => "Undoing it replaces the object, which `pulumi preview --refresh` shows",
         _ => "To preview and undo it, run `pulumi up --refresh`",
-    };
-
-    request.hinted_error(Hinted::new(message).or_hint(format!("{keep}. {undo}")))
+    }
 }
 
 fn differs(field: &Field, one: &Value, other: &Value) -> bool {

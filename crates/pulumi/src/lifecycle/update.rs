@@ -142,10 +142,14 @@ async fn with_drift(
         prior.value = prior.value.with_attribute(name, value);
     }
 
-    let ignored = [edit.ignored, &kept].concat();
+    let ignored = kept.with_ignored(edit.ignored);
     let keeping = plan_update(request, prior, &ResourceEdit { ignored: &ignored, ..*edit }).await?;
 
-    let kept = (!kept.is_empty()).then(|| KeptChanges::new(&plan, kept, edit.inputs));
+    let kept = (!kept.is_empty()).then(|| KeptChanges {
+        paths: kept,
+        stored: plan.stored_prior().value,
+        planned: plan.planned,
+    });
     Ok(ResourcePlan { kept, ..keeping })
 }
 

@@ -1,11 +1,12 @@
 //! Decides what the state records of the outside changes that an update has kept.
 //!
 //! The next update undoes each value that the state has and the program lacks. The state therefore only records the
-//! server's value where the program sets one. Elsewhere, it keeps its old value.
+//! server's value where the program sets one, and an update in place can repair it. Elsewhere, it keeps its old value.
 
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::same_value;
 use denobridge_sdk_gen::{ObjectNames, PropertyPath, PropertyStep};
 
 use super::EngineRequest;
@@ -14,54 +15,51 @@ use crate::changes::value_at;
 use crate::errors::RequestError;
 use crate::inputs::ignore_changes::with_ignored_drift;
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::resource::{AppliedResource, KeptChanges, PriorState, ResourceEdit, ResourcePlan};
+use crate::resource::{AppliedResource, KeptChanges, KeptPaths, PriorState, ResourceEdit, ResourcePlan};
 use crate::state::kept_changes;
 use crate::translate::outputs;
 
 impl KeptChanges {
-    /// `plan` is the update as it was planned without the changes at `paths`.
-    pub(crate) fn new(plan: &ResourcePlan, mut paths: Vec<PropertyPath>, inputs: &PropertyMap) -> Self {
-        let configured = paths.extract_if(.., |path| value_at(inputs, path.steps()).is_some()).count();
-        let stored = plan.stored_prior().value;
-        Self { unconfigured: paths, has_configured: configured > 0, stored, planned: plan.planned.clone() }
-    }
-
-    /// Returns `state` with the old values at the paths that the program does not set.
+    /// Returns `state` with the old values at the hidden paths.
     pub(crate) fn hide(&self, state: &Value, fields: &ObjectNames) -> Value {
         // The result of an apply must be stored in any case.
         let restore = |state: &Value, source: &Value, paths: &[PropertyPath]| {
             with_ignored_drift(state, source, &PropertyMap::new(), paths, fields).unwrap_or_else(|_| state.clone())
         };
-        let state = self.restore_computed_maps(restore(state, &self.stored, &self.unconfigured), fields);
+        let state = restore(&self.restore_computed_maps(state, fields), &self.stored, &self.paths.hidden);
 
         // An empty map would differ from an unset one.
         let [actual, planned] = [&state, &self.planned].map(|state| outputs::root(state, fields));
         let is_leftover = |steps: &&[PropertyStep]| {
             value_at(&planned, steps).is_none() && value_at(&actual, steps).is_some_and(is_hollow)
         };
-        let leftovers = self.unconfigured.iter().filter_map(|path| {
+        let leftovers = self.paths.hidden.iter().filter_map(|path| {
             let mut parents = (1..path.steps().len()).map(|length| &path.steps()[..length]);
             Some(parents.find(is_leftover)?.iter().cloned().collect())
         });
         restore(&state, &self.planned, &Vec::from_iter(leftovers))
     }
 
-    /// Restores the kept keys in each map that the provider derives from the inputs, such as `tags_all`.
-    fn restore_computed_maps(&self, mut state: Value, fields: &ObjectNames) -> Value {
+    /// Restores each hidden map entry that the provider has copied to a computed map, such as `tags_all`.
+    fn restore_computed_maps(&self, actual: &Value, fields: &ObjectNames) -> Value {
+        let entry = |state: &Value, map: &str, key: &str| state.attribute(map)?.as_entries()?.get(key).cloned();
+        let mut state = actual.clone();
+
         for field in fields.fields().filter(|field| field.computed) {
             let name = &field.terraform;
             let Type::Map(element) = &field.ty else { continue };
-            let Some(map) = state.attribute(name) else { continue };
+            let Some(map) = actual.attribute(name) else { continue };
             let Some(mut entries) = map.as_entries().cloned() else { continue };
 
-            let planned = self.planned.attribute(name).filter(|planned| planned.is_wholly_known());
-            let Some(planned) = planned else { continue };
+            for path in &self.paths.hidden {
+                let [PropertyStep::Name(property), PropertyStep::Name(key)] = path.steps() else { continue };
+                let original = fields.by_pulumi(property).and_then(|input| entry(actual, &input.terraform, key));
+                if !original.zip(entries.get(key)).is_some_and(|(original, copy)| same_value(&original, copy)) {
+                    continue;
+                }
 
-            for path in &self.unconfigured {
-                let [_, PropertyStep::Name(key)] = path.steps() else { continue };
-
-                match planned.as_entries().and_then(|planned| planned.get(key)) {
-                    Some(value) => entries.insert(Arc::clone(key), value.clone()),
+                match entry(&self.stored, name, key) {
+                    Some(value) => entries.insert(Arc::clone(key), value),
                     None => entries.remove(key),
                 };
             }
@@ -96,8 +94,8 @@ impl EngineRequest {
             let is_secret = |path: &PropertyPath| {
                 path.first_property().and_then(|name| properties.get(name)).is_some_and(PropertyValue::contains_secret)
             };
-            kept_changes::write(&mut applied.outputs, &kept.unconfigured, kept.unconfigured.iter().any(is_secret))?;
-        } else if kept.has_configured {
+            kept_changes::write(&mut applied.outputs, &kept.paths.hidden, kept.paths.hidden.iter().any(is_secret))?;
+        } else if !kept.paths.recorded.is_empty() {
             kept_changes::write(&mut applied.outputs, &[], false)?;
         }
         Ok(applied)
@@ -110,12 +108,13 @@ impl EngineRequest {
         stored: &PriorState,
         edit: &ResourceEdit<'_>,
     ) -> Result<CurrentState, RequestError> {
-        let unconfigured = kept_changes::read(edit.outputs)?.unwrap_or_default();
+        let hidden = kept_changes::read(edit.outputs)?.unwrap_or_default();
 
         match current {
-            CurrentState::Refreshed(state) if !unconfigured.is_empty() => {
+            CurrentState::Refreshed(state) if !hidden.is_empty() => {
                 let stored = stored.value.clone();
-                let kept = KeptChanges { unconfigured, has_configured: false, planned: stored.clone(), stored };
+                let paths = KeptPaths { hidden, recorded: Vec::new() };
+                let kept = KeptChanges { paths, planned: stored.clone(), stored };
                 Ok(CurrentState::Refreshed(PriorState { value: kept.hide(&state.value, self.fields()), ..state }))
             }
             other => Ok(other),

@@ -6,6 +6,8 @@ mod prior_state;
 mod subject;
 
 pub(crate) use self::edit::ResourceEdit;
-pub(crate) use self::plan::{AppliedResource, KeptChanges, ReadResult, Resend, ResourcePlan, is_same_attribute};
+pub(crate) use self::plan::{
+    AppliedResource, KeptChanges, KeptPaths, ReadResult, Resend, ResourcePlan, is_same_attribute,
+};
 pub(crate) use self::prior_state::PriorState;
 pub(crate) use self::subject::Subject;

@@ -33,14 +33,31 @@ pub(crate) struct ResourcePlan {
 /// The outside changes that an update leaves as they are.
 #[derive(Clone, Debug)]
 pub(crate) struct KeptChanges {
-    /// The paths of the changes to values that the program does not set.
-    pub(crate) unconfigured: Vec<PropertyPath>,
-    /// Whether the program sets one of the changed values.
-    pub(crate) has_configured: bool,
+    pub(crate) paths: KeptPaths,
     /// The state before the update, without the changes.
     pub(crate) stored: Value,
     /// The state that the update would have without the changes.
     pub(crate) planned: Value,
+}
+
+/// The paths of the outside changes that an update leaves.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct KeptPaths {
+    /// The state gets the server's values here, so the next update repairs them.
+    pub(crate) recorded: Vec<PropertyPath>,
+    /// The state keeps its old values here, so no later update undoes them.
+    pub(crate) hidden: Vec<PropertyPath>,
+}
+
+impl KeptPaths {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.recorded.is_empty() && self.hidden.is_empty()
+    }
+
+    /// Returns these paths together with those of `ignoreChanges`.
+    pub(crate) fn with_ignored(&self, ignored: &[PropertyPath]) -> Vec<PropertyPath> {
+        [ignored, &self.recorded, &self.hidden].concat()
+    }
 }
 
 /// The part of a plan that results from an earlier failure.

@@ -1,7 +1,7 @@
 //! The mark of an update that has kept changes from outside Pulumi.
 //!
 //! Such outputs can contradict the inputs, which otherwise indicates a failure. After a real failure, the mark also
-//! lists the kept values that the program does not set, so that the retry does not remove them.
+//! lists the kept values that the outputs hide, so that the retry does not remove them.
 
 use denobridge_sdk_gen::{PropertyPath, PropertyStep};
 use serde_json::json;

@@ -238,7 +238,7 @@ impl Pool {
         // A process is usually free, so polling for it first avoids registering for cancellation.
         let lease = tokio::select! {
             biased;
-            lease = self.reserve(&entry, options.log.as_ref()), if !self.is_aborted(options) => lease,
+            lease = self.reserve(&entry, options), if !self.is_aborted(options) => lease,
             () = options.cancel.cancelled() => Err(ScriptErrorKind::Cancelled { grace: Duration::ZERO }),
             () = self.shared.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
         };
@@ -313,11 +313,8 @@ impl Pool {
     }
 
     /// Leases the script's process. For an exclusive script, also waits until no other call runs.
-    async fn reserve(
-        &self,
-        entry: &Arc<ScriptEntry>,
-        caller: Option<&Arc<dyn LogSink>>,
-    ) -> Result<Reservation, ScriptErrorKind> {
+    async fn reserve(&self, entry: &Arc<ScriptEntry>, options: &CallOptions) -> Result<Reservation, ScriptErrorKind> {
+        let caller = options.log.as_ref();
         if let Some(member) = self.find_member(entry, caller).await? {
             let (lease, _) = member.acquire(self, entry, caller).await?;
             return Ok(Reservation { lease, member: Some(member.index), _lock: None });
@@ -325,7 +322,10 @@ impl Pool {
 
         loop {
             // Take the lock before the lease. Holding a lease while waiting would make the pool start more processes.
+            let pause = options.deadline.pause();
             let lock = entry.lock_if_exclusive().await?;
+            drop(pause);
+
             let lease = self.acquire_live(entry, caller).await?;
 
             // A script only declares that it is exclusive once it has started. If the lock was skipped, retry with it.

@@ -41,6 +41,15 @@ export default resource(z.object({ name: z.string() })).methods({
 });
 """
 
+EXCLUSIVE = """\
+export default resource(z.object({ name: z.string() })).options({ concurrent: false }).methods({
+  async create({ props }) {
+    await new Promise((resolve) => setTimeout(resolve, 1000));
+    return { id: props.name };
+  },
+});
+"""
+
 RESPELLED = "The server respelled a value"
 KEPT = "differs from the program"
 TIMEOUT_SECONDS = 4
@@ -155,3 +164,11 @@ def test_wait_for_another_project_is_no_timeout(host):
     assert load(host, "quick") == {}
     assert not outcome.ok
     assert not (workspace.directory / "server/slow").exists()
+
+
+def test_wait_for_an_exclusive_script_is_no_timeout(host):
+    install(host, {"job": EXCLUSIVE})
+    names = [f"job{number}" for number in range(TIMEOUT_SECONDS + 2)]
+
+    program = {name: Instance("Job", {"name": name}, create_timeout=f"{TIMEOUT_SECONDS}s") for name in names}
+    assert host.apply(program).check().applied == dict.fromkeys(names, "create")

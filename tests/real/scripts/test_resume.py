@@ -66,6 +66,11 @@ export default resource(Props).methods({
 });
 """
 
+RESPELLING = """
+const read = ({ id }) => (exists(id) ? { props: { ...load(id).props, text: "MINE" } } : { exists: false });
+export default resource(Props).methods({ ...methods(({ name }) => name), read });
+"""
+
 GENERATED = """
 const name = z.string().meta({ "x-autonamed": true });
 const salt = z.string().default(() => crypto.randomUUID());
@@ -86,6 +91,7 @@ SCRIPTS = {
     "named": 'export default resource(Props).options({ id: "{name}" }).methods(methods(({ name }) => name));',
     "careless": "export default resource(Props).methods(methods(({ name }) => name));",
     "constant": CONSTANT,
+    "respelling": RESPELLING,
 }
 
 STOP = "The object may already exist"
@@ -374,6 +380,7 @@ def object_that_appears_late_is_adopted(stack):
     hidden = path(stack, f"server/{late}").rename(path(stack, "hidden"))
 
     refused(stack.apply(), STOP, MISSING, late)
+    refused(adopt_interrupted(stack), STOP, MISSING)
     hidden.rename(path(stack, f"server/{late}"))
 
     stack.apply().check()
@@ -426,7 +433,9 @@ def provider_of_a_killed_tool_stops_the_retry(stack):
     stack.items = {"thing": item("anonymous")}
     kill(stack, "reported-one", ending=pause_all_but_the_tool)
     try:
-        refused(stack.apply(), STOP, "is still running")
+        # The system continues a paused plugin of Pulumi, whose process group has lost its parent.
+        if not stack.is_pulumi:
+            refused(stack.apply(), STOP, "is still running")
     finally:
         send(members(stack.workspace.paused_session), signal.SIGCONT)
 
@@ -519,13 +528,24 @@ def replacement_that_overwrites_keeps_the_object(stack):
     converged(stack)
 
 
-def plan_from_another_machine_keeps_the_object(stack):
-    stack.items = {"blob": item("careless", creates_first=True)}
+def plan_replacement_elsewhere(stack, script):
+    stack.items = {"blob": item(script, creates_first=True)}
     stack.apply().check()
 
-    stack.items = {"blob": item("careless", kind="final", creates_first=True)}
+    stack.items = {"blob": item(script, kind="final", creates_first=True)}
     with variables(stack, DENOBRIDGE_CACHE=str(path(stack, "planner"))):
         stack.save_plan().check()
+
+
+def plan_from_another_machine_keeps_a_respelled_object(stack):
+    plan_replacement_elsewhere(stack, "respelling")
+
+    stack.apply_saved_plan().check()
+    assert objects(stack).keys() == {"one"}
+
+
+def plan_from_another_machine_keeps_the_object(stack):
+    plan_replacement_elsewhere(stack, "careless")
 
     outcome = stack.apply_saved_plan().check()
     assert stack.is_pulumi or SPARED in printed(outcome)
@@ -534,12 +554,7 @@ def plan_from_another_machine_keeps_the_object(stack):
 
 
 def delete_fails_if_no_read_shows_its_object(stack):
-    stack.items = {"blob": item("careless", creates_first=True)}
-    stack.apply().check()
-
-    stack.items = {"blob": item("careless", kind="final", creates_first=True)}
-    with variables(stack, DENOBRIDGE_CACHE=str(path(stack, "planner"))):
-        stack.save_plan().check()
+    plan_replacement_elsewhere(stack, "careless")
 
     # Pulumi keeps the old object of a replacement that has the same ID, and needs no read.
     with fault(stack, "read-reject"):
@@ -614,6 +629,7 @@ TABLE = {
     record_holds_no_value: [],
     replacement_that_overwrites_keeps_the_object: [],
     plan_from_another_machine_keeps_the_object: [SPARED],
+    plan_from_another_machine_keeps_a_respelled_object: [SPARED],
     delete_fails_if_no_read_shows_its_object: [],
     tainted_replacement_that_overwrites_keeps_the_object: [],
     planned_replacement_of_a_deleted_object_is_created: [],

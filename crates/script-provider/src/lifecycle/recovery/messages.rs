@@ -90,15 +90,15 @@ pub(super) fn interrupted_errors(script: &Script, id: Option<&str>, doubt: Doubt
                 "An interrupted run created the object {id:?} with these props, but the server does not return it."
             ),
             format!(
-                "if the object was deleted, run again. If it is not visible yet, or belongs to another provider \
-                 configuration, wait until it can be read, and run once with {ADOPT_VARIABLE}={INTERRUPTED}"
+                "if the object is not visible yet, wait until it is, and run once with {ADOPT_VARIABLE}={INTERRUPTED}. \
+                 If it was deleted, or belongs to another provider configuration, run again without that variable"
             ),
         ),
         (Some(id), Doubt::Unreadable(_)) => (
             format!("An interrupted run created the object {id:?} with these props, but reading it failed."),
             format!(
                 "fix the cause of the failed read, and run once with {ADOPT_VARIABLE}={INTERRUPTED}. If the object was \
-                 deleted, run again"
+                 deleted, run again without that variable"
             ),
         ),
         (Some(id), Doubt::Incomplete) => (

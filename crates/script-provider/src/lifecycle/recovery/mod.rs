@@ -36,7 +36,7 @@ use crate::client::{Script, ScriptMethod, ZOD_ISSUE_SUMMARY, attribute};
 
 pub(crate) use messages::may_adopt_warning;
 pub(crate) use overwrite::{Restore, check_delete};
-pub(crate) use search::{Comparison, UnreadableProp};
+pub(crate) use search::{Comparison, UnreadableProp, needs_replacement};
 
 pub(crate) const ADOPT_VARIABLE: &str = "DENOBRIDGE_ADOPT";
 pub(crate) const EXISTS_SUMMARY: &str = "The object already exists";

@@ -96,7 +96,16 @@ pub(crate) async fn check_delete<F: Future<Output = Result<Comparison, Diagnosti
 
     for object in created {
         let comparison = compare(current.clone(), object.clone()).await.map_err(explain)?;
-        if (Observation { stored, current: &current }).shows(&object, &object, &comparison) {
+        let observation = Observation { stored, current: &current };
+
+        // A server that respells a value returns neither entry's props, but the same ones for both.
+        let is_same = observation.shows(&object, &object, &comparison)
+            || (observation.has_differing_props(&object)
+                && read_current(context, script, &object)
+                    .await
+                    .map_err(explain)?
+                    .is_some_and(|it| has_same_values(&it, &current)));
+        if is_same {
             return Ok(Some(messages::skipped_delete_warning(id)));
         }
     }
@@ -119,7 +128,6 @@ impl Observation<'_> {
     /// Returns `true` if the read has returned the new `object`. `comparison` is that of the read with `planned`.
     fn shows(&self, object: &Value, planned: &Value, comparison: &Comparison) -> bool {
         let Self { stored, current } = *self;
-        let plain = |object: &Value, name| attribute(object, name).clone().without_marks_deep();
         let [stored_props, planned_props] = [stored, planned].map(|object| plain(object, "props"));
 
         // No read returns an unreadable prop, so a difference in one can mean another object.
@@ -129,8 +137,25 @@ impl Observation<'_> {
         }
 
         // If the read has not changed, it is only evidence if nothing tells the two objects apart.
-        let is_same = |left, right, name| same_value(&plain(left, name), &plain(right, name));
-        let has_same_values = STATE_ATTRIBUTES.into_iter().chain(["props"]).all(|name| is_same(current, object, name));
-        has_same_values || !is_same(current, stored, "props")
+        has_same_values(current, object) || !same_value(&plain(current, "props"), &plain(stored, "props"))
     }
+
+    /// Returns `true` if the read has a value for each prop in which the entry differs from `object`.
+    fn has_differing_props(&self, object: &Value) -> bool {
+        let [stored, current, other] = [self.stored, self.current, object].map(|object| plain(object, "props"));
+
+        let mut names = [&stored, &other].into_iter().filter_map(Value::as_entries).flat_map(|props| props.keys());
+        names.all(|name| {
+            same_value(attribute(&stored, name), attribute(&other, name)) || !attribute(&current, name).is_null()
+        })
+    }
+}
+
+/// Returns `true` if two objects have the same props and outputs.
+fn has_same_values(left: &Value, right: &Value) -> bool {
+    STATE_ATTRIBUTES.into_iter().chain(["props"]).all(|name| same_value(&plain(left, name), &plain(right, name)))
+}
+
+fn plain(object: &Value, name: &str) -> Value {
+    attribute(object, name).clone().without_marks_deep()
 }

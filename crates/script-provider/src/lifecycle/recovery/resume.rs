@@ -118,6 +118,10 @@ impl<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>> Sub
                 _ if !self.lifecycle.deletes || self.would_refuse(&record, has_same_props).await => {
                     return proceed(None, Some(record), told);
                 }
+                // The user has asked for this object, so a new one is not what they expect.
+                Verdict::Doubtful(Doubt::Missing) if self.is_requested() => {
+                    return Err(self.stop_once(record, Doubt::Missing));
+                }
                 Verdict::Doubtful(doubt) if !record.entry.told => return Err(self.stop_once(record, doubt)),
                 Verdict::Doubtful(_) => told.push(record),
             }

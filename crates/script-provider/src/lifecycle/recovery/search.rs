@@ -145,7 +145,7 @@ async fn find(
 }
 
 /// Returns `true` if the schema or `modifyPlan` would replace `object` to give it the planned props.
-pub(super) async fn needs_replacement(
+pub(crate) async fn needs_replacement(
     context: &Context,
     script: &Script,
     object: &Value,

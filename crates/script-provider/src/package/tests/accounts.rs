@@ -169,14 +169,18 @@ async fn other_server_must_have_the_stored_object() {
 
     refresh_ok(&server_fixture(plain.clone(), "http://b", found("edited", "1")).await, &state).await;
 
-    // An output that repeats a prop or the ID would be equal on another server.
-    for born in ["old-1", "a"] {
-        let state = create(&server_fixture_born(plain.clone(), "http://a", Json::Null, born).await).await;
-        assert!(
-            server_fixture(plain.clone(), "http://b", found("theirs", born)).await.refresh(&state).await.1.has_errors()
-        );
-        refresh_ok(&server_fixture(plain.clone(), "http://b", found("old", born)).await, &state).await;
-    }
+    let replacing = server_fixture(plain.clone(), "http://b", Json::Null).await;
+    replacing.set_responses(&json!({
+        "read": { "result": found("edited", "1") },
+        "modifyPlan": { "result": { "requiresReplacement": true } },
+    }));
+    assert!(replacing.render_diagnostics(&replacing.refresh(&state).await.1).contains("DENOBRIDGE_ACCEPT_SETTINGS"));
+
+    // An output that repeats a prop would be equal on another server.
+    let named = create(&server_fixture_born(plain.clone(), "http://a", Json::Null, "old-1").await).await;
+    let theirs = server_fixture(plain.clone(), "http://b", found("theirs", "old-1")).await;
+    assert!(theirs.refresh(&named).await.1.has_errors());
+    refresh_ok(&server_fixture(plain.clone(), "http://b", found("old", "old-1")).await, &named).await;
 
     // After a match, the new value is recorded, so drift is ordinary again.
     let moved = refresh_ok(&server_fixture(plain.clone(), "http://b", found("old", "1")).await, &state).await;

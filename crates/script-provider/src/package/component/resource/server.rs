@@ -16,6 +16,7 @@ use super::account::{self, AccountSetting, SettingsRecord};
 use super::{TypedResource, attribute, hidden_values};
 use crate::client::ScriptMethod;
 use crate::client::values;
+use crate::lifecycle::recovery::{Comparison, needs_replacement};
 use crate::lifecycle::{self, PRIVATE};
 use crate::package::rules::{Comparator, SchemaNode, merge_remote};
 use crate::package::schema::Property;
@@ -78,7 +79,8 @@ impl TypedResource {
         let object = self.stored_to_object(state, private, &omitted);
 
         let script = self.component.script.configured(context, ScriptMethod::Read)?;
-        let outcome = lifecycle::read(context, &script, Read { state: object, private: &mut private.clone() }).await;
+        let outcome =
+            lifecycle::read(context, &script, Read { state: object.clone(), private: &mut private.clone() }).await;
         if outcome.diagnostics.has_errors() {
             return Err(layout.remap_diagnostics(outcome.diagnostics));
         }
@@ -97,7 +99,10 @@ impl TypedResource {
                 root.nested_attribute(&output.script).is_stable() && !attribute(&stored, &output.script).is_null()
             });
             if !outputs.clone().all(is_unchanged) {
-                return false;
+                return Likeness::Different;
+            }
+            if layout.props.iter().all(is_unchanged) {
+                return Likeness::Same;
             }
 
             // An output that the read lacks has only kept its stored value.
@@ -109,13 +114,29 @@ impl TypedResource {
             });
 
             // Without `update`, every prop replaces the object.
-            layout.props.iter().all(is_unchanged)
-                || (is_identified
-                    && self.lifecycle().updates
-                    && comparator.replace_paths(root, &actual, &stored).is_empty())
+            let is_editable = self.lifecycle().updates && comparator.replace_paths(root, &actual, &stored).is_empty();
+            if is_identified && is_editable { Likeness::Edited } else { Likeness::Different }
         };
-        self.component.evaluate(context, &self.schema, &[state, &self.to_attributes(&found)], compare).await
+
+        match self.component.evaluate(context, &self.schema, &[state, &self.to_attributes(&found)], compare).await? {
+            Likeness::Same => Ok(true),
+            Likeness::Different => Ok(false),
+            // `modifyPlan` can name further props that force replacement.
+            Likeness::Edited => {
+                let comparison = Comparison::of_props(&found, &object);
+                let is_replaced = needs_replacement(context, &script, &found, &comparison, &object).await;
+                Ok(!is_replaced.map_err(|errors| layout.remap_diagnostics(errors))?)
+            }
+        }
     }
+}
+
+/// How an object on the selected server compares with the stored one.
+enum Likeness {
+    Same,
+    /// Its outputs identify it, and it differs in props that the schema lets an update change.
+    Edited,
+    Different,
 }
 
 /// Returns `true` if an object with the same ID and props would have another `output` on another server.
@@ -124,7 +145,7 @@ fn identifies(output: &Value, props: &[&Value], id: &Value) -> bool {
     let texts = Vec::from_iter(parts.iter().map(lowercase_text));
     let id = lowercase_text(&values::to_json(id));
 
-    // Digits occur in any timestamp, so a number or a part of the ID only counts as a whole segment of a path.
+    // Digits occur in any timestamp, so a number only counts as a whole segment of a path.
     let has_segment = |segment: &str| texts.iter().flat_map(|text| text.split('/')).any(|part| part == segment);
     let is_repeated = |prop: Json| match &prop {
         Json::String(text) => texts.iter().any(|output| output.contains(&text.to_lowercase())),
@@ -132,7 +153,10 @@ fn identifies(output: &Value, props: &[&Value], id: &Value) -> bool {
     };
 
     let mut props = props.iter().flat_map(|prop| scalars(&values::to_json(prop)));
-    !texts.is_empty() && !props.any(is_repeated) && !id.split('/').any(has_segment)
+
+    // Each server counts its own IDs.
+    let mut serials = id.split('/').filter(|part| part.parse::<u64>().is_ok());
+    !texts.is_empty() && !props.any(is_repeated) && !serials.any(has_segment)
 }
 
 /// Returns the strings and numbers in a value, except for empty strings and zeros.

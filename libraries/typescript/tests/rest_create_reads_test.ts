@@ -86,3 +86,26 @@ Deno.test("an interrupted create finishes its repair", async () => {
   deepEqual([created.id, summaries(created)], ["1", [UNREADABLE]]);
   equal(server.stored.public, false);
 });
+
+Deno.test("an interrupted create keeps its outputs and its defaults", async () => {
+  const controller = new AbortController();
+  let stored: Json = { ...object, public: true, url: "u", plan: "free" };
+
+  await using server = fakeApi(({ method, text }) => {
+    if (method === "GET") return stored;
+    if (method === "PUT") {
+      stored = JSON.parse(text);
+      return 204;
+    }
+    controller.abort();
+    return { id: 1, public: true, url: "u" };
+  });
+
+  const state = z.object({ url: z.string() });
+  const update = { method: "PUT", merge: true };
+  const created: Json = await thing(server, { props, state, update })
+    .send("create", { props: PRIVATE }, { signal: controller.signal });
+
+  deepEqual(created.state, { url: "u" });
+  deepEqual([stored.public, stored.plan], [false, "free"]);
+});

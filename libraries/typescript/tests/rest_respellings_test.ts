@@ -24,7 +24,7 @@ function labels(definition: Json = { props }) {
     if (method === "POST" || (method === "PATCH" && !api.ignoresUpdates)) {
       Object.assign(api.stored, JSON.parse(text.replaceAll("#", "")));
     }
-    return { id: 1, ...api.stored };
+    return method === "PATCH" ? 204 : { id: 1, ...api.stored };
   });
 
   let respelledValues: unknown;

@@ -8,6 +8,7 @@ import type { SchemaCursor } from "../../schema/schema_cursor.ts";
 import {
   getAtPath,
   isContainer,
+  isEmpty,
   isRecord,
   isSameJson,
   type PlainObject,
@@ -24,11 +25,16 @@ import { extractOutputs, extractProps } from "./conversion.ts";
 import type { Created } from "./identity.ts";
 import { isDeferred } from "./jobs.ts";
 import { getReason } from "./lost_create.ts";
-import type { Remote } from "./remote.ts";
+import type { Remote, StepResult } from "./remote.ts";
 import { reportRespellings } from "./respellings.ts";
 import { requirePaging } from "./unique.ts";
 import { awaitUpdateJob, confirmUpdate } from "./update.ts";
-import { sendUpdate } from "./update_request.ts";
+import {
+  type Found,
+  readExisting,
+  repeatsServerValues,
+  sendUpdate,
+} from "./update_request.ts";
 
 const UNREADABLE_SUMMARY = "The new object cannot be read";
 
@@ -62,11 +68,18 @@ export async function finishCreate(
   if (requestsUpdate(remote) || !isSameJson(initialProps, remote.props)) {
     const unread = read ? undefined : created.object;
     const updated = await updateNewObject(remote, initialProps, unread);
-
     responses.unshift(updated.response);
-    read = needsRead(updated.response)
-      ? await waitUntilReady(remote, jobStatus)
-      : null;
+
+    if (remote.layout.definition.ready || jobStatus.hasJob) {
+      read = remote.layout.canRead
+        ? await waitUntilReady(remote, jobStatus)
+        : null;
+    } else if (needsRead(updated.response) || !isRecord(updated.response)) {
+      // The first read or the create's response has had every output.
+      read = updated.read ?? (read && await waitUntilVisible(remote)) ?? read;
+    } else {
+      read = null;
+    }
     latest = read ?? updated.read ?? updated.response;
   } else if (!needsRead(created.object)) {
     read = null;
@@ -223,16 +236,7 @@ async function updateNewObject(
   initialProps: PlainObject | null,
   unread: unknown,
 ): Promise<{ response: unknown; read: PlainObject | null }> {
-  // Only a response that contradicts a boolean is known to be the whole object.
-  const isWhole = isRecord(unread) && contradictsBoolean(remote, unread);
-  const before = isWhole ? { object: unread } : undefined;
-
-  // The update is part of the create, which the first Ctrl-C lets finish.
-  const updated = await sendUpdate(
-    remote.uninterrupted(),
-    initialProps,
-    before,
-  );
+  const updated = await sendAfterCreate(remote, initialProps, unread);
   const jobStatus = await awaitUpdateJob(remote, updated);
   const response = isDeferred(updated.response) ? undefined : updated.object;
 
@@ -263,6 +267,25 @@ async function updateNewObject(
     replaceRead,
   );
   return { response, read };
+}
+
+/** Sends the update as part of the create, which the first Ctrl-C lets finish. */
+async function sendAfterCreate(
+  interruptible: Remote,
+  initialProps: PlainObject | null,
+  unread: unknown,
+): Promise<StepResult> {
+  const remote = interruptible.uninterrupted();
+
+  // A merge prefers a read, because the response may lack fields.
+  let before: Found | undefined;
+  if (repeatsServerValues(remote) && isRecord(unread)) {
+    before = await readExisting(remote).catch((error) => {
+      if (isEmpty(extractReturnedProps(remote, unread))) throw error;
+      return { object: unread };
+    });
+  }
+  return await sendUpdate(remote, initialProps, before);
 }
 
 /** Whether the response to a write has another value for a configured boolean. */

@@ -14,6 +14,8 @@ from differential.generate import generate
 from differential.rules import RULES
 from differential.scenarios import SCENARIOS
 from differential.sequence import Sequence, Suite
+from differential.trouble import compare as trouble_compare
+from differential.trouble import generate as trouble_generate
 from differential.verdict import Verdict, fill_caches, judge
 from harness.session import Session
 
@@ -28,7 +30,8 @@ def main() -> int:
     parser.add_argument("seeds", nargs="*", type=seed_range, default=[range(1, 201)], help="N or N-M (default: 1-200)")
     parser.add_argument("--suite", type=Suite, choices=list(Suite), default=Suite.EDITS, help="default: edits")
     parser.add_argument("--chains", action="store_true", help="replace the first of three objects instead of a suite")
-    parser.add_argument("--scenario", choices=[s.name for s in SCENARIOS], help="skip the seeds of other scenarios")
+    parser.add_argument("--trouble", action="store_true", help="edit between outside changes instead of a suite")
+    parser.add_argument("--scenario", choices=_scenario_names(), help="skip the seeds of other scenarios")
     parser.add_argument("--jobs", type=int, default=min(2 * (os.cpu_count() or 1), 8), help="concurrent sequences")
     parser.add_argument("--list", action="store_true", help="print the sequences without running them")
     parser.add_argument("--no-cache", action="store_true", help="run the oracles even if their results are cached")
@@ -38,6 +41,8 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     if options.chains:
         return _compare_chains([seed for seeds in options.seeds for seed in seeds], options.jobs)
+    if options.trouble:
+        return _compare_trouble(parser, options)
 
     generated = (generate(seed, options.suite) for seeds in options.seeds for seed in seeds)
     sequences = [sequence for sequence in generated if options.scenario in (None, sequence.scenario)]
@@ -50,6 +55,36 @@ def main() -> int:
     if not options.fill_cache:
         _summarise(verdicts, options.suite)
     return int(any(verdict.unexplained for verdict in verdicts))
+
+
+def _scenario_names() -> list[str]:
+    scenarios = [scenario.name for scenario in SCENARIOS]
+    return list(dict.fromkeys([*scenarios, *(scenario.name for scenario, _ in trouble_generate.ROTATION)]))
+
+
+def _compare_trouble(parser: argparse.ArgumentParser, options: argparse.Namespace) -> int:
+    generated = (trouble_generate.generate(seed) for seeds in options.seeds for seed in seeds)
+    sequences = [sequence for sequence in generated if options.scenario in (None, sequence.scenario.name)]
+    if not sequences:
+        parser.error("no seed is selected")
+    if options.list:
+        print("\n".join(sequence.describe() for sequence in sequences))
+        return 0
+
+    comparisons = []
+    with Session() as session, ThreadPoolExecutor(options.jobs) as pool:
+        for comparison in pool.map(partial(trouble_compare.compare, session), sequences):
+            comparisons.append(comparison)
+            is_detailed = options.verbose or comparison.errors or comparison.cut_short
+            text = comparison.report() if is_detailed else comparison.sequence.title
+            print("FAILED" if comparison.errors else "ok", text, flush=True)
+
+    failed = [str(item.sequence.seed) for item in comparisons if item.errors]
+    cut_short = [str(item.sequence.seed) for item in comparisons if item.cut_short]
+    print(f"\n{len(comparisons)} sequences, {sum(len(item.actual) for item in comparisons)} steps compared")
+    print(f"seeds cut short by the peer: {' '.join(cut_short) or 'none'}")
+    print(f"seeds with errors: {' '.join(failed) or 'none'}")
+    return int(bool(failed))
 
 
 def _compare_chains(seeds: list[int], jobs: int) -> int:

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from differential.probes.probe import Action, Probe, ServerObject, pick
-from harness.servers.kubernetes import CORE, RBAC, Kubernetes
+from harness.servers.kubernetes import APPS, CORE, RBAC, Kubernetes
 from harness.workspace import Workspace
 
 
@@ -27,6 +27,7 @@ def _probe(collection: str, **required: Any) -> Probe:
 
 PROBES = {
     "kubernetes_config_map_v1": _probe(f"{CORE}/configmaps"),
+    "kubernetes_deployment_v1": _probe(f"{APPS}/deployments"),
     "kubernetes_secret_v1": _probe(f"{CORE}/secrets"),
     "kubernetes_role_v1": _probe(f"{RBAC}/roles"),
     "kubernetes_role_binding_v1": _probe(f"{RBAC}/rolebindings", roleRef={"kind": "Role", "name": "other"}),

@@ -11,8 +11,8 @@ pub(crate) struct ScriptStamp {
     configuration: Option<FileStamp>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-struct FileStamp {
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(crate) struct FileStamp {
     modified: Option<SystemTime>,
     length: u64,
     /// Device and inode, to detect a file that is replaced within the timestamp resolution.
@@ -35,7 +35,7 @@ impl ScriptStamp {
     }
 }
 
-fn read_file_stamp(path: &Path) -> Option<FileStamp> {
+pub(crate) fn read_file_stamp(path: &Path) -> Option<FileStamp> {
     let metadata = path.metadata().ok()?;
     if metadata.is_dir() {
         return None;

@@ -3,10 +3,13 @@
 //! `deno info` would be exact, but it would add a process to every start of a script.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, LazyLock};
 
 use denobridge_process::files::without_dots;
+use parking_lot::Mutex;
 use reqwest::Url;
+use rustc_hash::FxHashMap;
 
 use super::import_map::ImportMap;
 use super::library_copy;
@@ -14,6 +17,12 @@ use super::project::Project;
 use super::specifiers::specifiers;
 use crate::command::Location;
 use crate::library;
+use crate::stamp::{FileStamp, read_file_stamp};
+
+type ModuleVersion = (PathBuf, FileStamp);
+
+/// The specifiers of each module that has been read, because the scripts of a package share most of their modules.
+static SPECIFIERS: LazyLock<Mutex<FxHashMap<ModuleVersion, Arc<[String]>>>> = LazyLock::new(Mutex::default);
 
 /// An import in a local module.
 pub(super) struct Import {
@@ -64,14 +73,14 @@ impl ImportScan {
             if module.path().contains(&vendor_dir) || !seen.insert(module.clone()) {
                 continue;
             }
-            let Some(code) = read_without_comments(&module) else {
+            let Some(specifiers) = read_specifiers(&module) else {
                 scan.is_incomplete = true;
                 continue;
             };
 
-            for specifier in find_specifiers(&code) {
+            for specifier in specifiers.iter() {
                 let target = map.resolve(specifier, &module);
-                let import = Import { module: module.clone(), specifier: specifier.to_owned() };
+                let import = Import { module: module.clone(), specifier: specifier.clone() };
                 if let Some(local_module) = scan.record(import, &target) {
                     pending.push(local_module);
                 }
@@ -123,13 +132,23 @@ impl ImportScan {
     }
 }
 
-/// Reads a module's source without its comment lines, because documentation often contains example imports.
-fn read_without_comments(module: &Url) -> Option<String> {
+/// Returns the specifiers in a module, or `None` if it is not a readable file.
+fn read_specifiers(module: &Url) -> Option<Arc<[String]>> {
     let path = module.to_file_path().ok()?;
-    if !path.is_file() {
-        return None;
+    let stamp = read_file_stamp(&path).filter(|_| path.is_file())?;
+
+    let version = (path, stamp);
+    if let Some(specifiers) = SPECIFIERS.lock().get(&version) {
+        return Some(Arc::clone(specifiers));
     }
 
+    let specifiers: Arc<[String]> = find_specifiers(&read_without_comments(&version.0)?).map(str::to_owned).collect();
+    SPECIFIERS.lock().insert(version, Arc::clone(&specifiers));
+    Some(specifiers)
+}
+
+/// Reads a module's source without its comment lines, because documentation often contains example imports.
+fn read_without_comments(path: &Path) -> Option<String> {
     // Deno also accepts UTF-16, and replaces invalid UTF-8.
     let bytes = std::fs::read(path).ok()?;
     let (source, ..) = encoding_rs::UTF_8.decode(&bytes);

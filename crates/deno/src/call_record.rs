@@ -21,7 +21,7 @@ pub struct CallRecord {
 }
 
 impl CallRecord {
-    /// Completes once a call that was just cancelled has an ID and `grace_with_id` has elapsed. Returns that period.
+    /// Completes once a call that was just cancelled has had an ID for `grace_with_id`. Returns that period.
     ///
     /// Never completes if that grace period does not apply, as after the operation's `deadline`.
     pub(crate) async fn wait_for_grace_with_id(&self, deadline: &Deadline) -> Duration {
@@ -29,7 +29,9 @@ impl CallRecord {
             && let Some(grace) = self.grace_with_id
             && !deadline.has_expired()
         {
-            tokio::join!(reported_id.wait(), tokio::time::sleep(grace));
+            // A create that reports its ID late is often about to return.
+            reported_id.wait().await;
+            tokio::time::sleep(grace).await;
             return grace;
         }
         std::future::pending().await

@@ -13,13 +13,8 @@ CI_SEEDS = [
     13,  # Ctrl-C taints no REST object, and a respelled color causes no wait.
     22,  # An edit of a `resource()` keeps a label, an owner and a value that the server filled in.
 ]
-SLOW_SEEDS = [2, 4, 5, 6, 7, 9, 10, 15, 16, 17, 38]
-# These are slow too. They can pass at a terminal or on a busy machine, so the failure is not required.
-KNOWN_FAILURES = {
-    3: "each REST update waits three seconds for a value to disappear that the server always fills in",
-    28: "without a terminal, a create that reports its ID over two seconds after Ctrl-C is tainted at once",
-}
-SEEDS = [*CI_SEEDS, *SLOW_SEEDS, *KNOWN_FAILURES]
+SLOW_SEEDS = [2, 3, 4, 5, 6, 7, 9, 10, 15, 16, 17, 28, 38]
+SEEDS = [*CI_SEEDS, *SLOW_SEEDS]
 
 
 def case(seed):
@@ -27,9 +22,6 @@ def case(seed):
     name = f"{sequence.scenario.name}-{sequence.tool.lower()}-{seed}"
 
     marks = [] if seed in CI_SEEDS else [pytest.mark.slow]
-    if seed in KNOWN_FAILURES:
-        marks.append(pytest.mark.xfail(reason=KNOWN_FAILURES[seed]))
-
     return pytest.param(sequence, id=name, marks=marks)
 
 

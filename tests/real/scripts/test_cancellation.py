@@ -11,7 +11,7 @@ from harness.sandbox import TIMEOUT_SECONDS, tool
 from scripts.host import Instance
 from scripts.pulumi_host import PulumiHost
 
-# Both calls ignore their signal, and share a process. `late` has no ID until after `early` is abandoned.
+# Both calls ignore their signal, and share a process. `late` reports its ID after `early` is abandoned.
 SCRIPT = """\
 import { resource } from "@denobridge/script-sdk";
 import { z } from "zod";
@@ -22,6 +22,8 @@ export default resource(z.object({ name: z.string() })).methods({
     await Deno.writeTextFile(name, "");
     while (!signal.aborted) await sleep(20);
     await sleep(name === "early" ? 600_000 : 3000);
+    await reportId(`${name}-id`);
+    await sleep(200);
     return { id: `${name}-id` };
   },
   delete() {},
@@ -58,6 +60,7 @@ def test_reported_id_survives(host):
             job.kill()
 
     assert "did not stop within 2s" in output and "early-id" in output
+    assert 'unfinished object "late-id"' not in output.replace("\\", "")
     assert "terraform untaint" in output and "DENOBRIDGE_UNTAINT" in output
 
     if is_pulumi:

@@ -8,9 +8,9 @@ from differential.trouble.execute import Record, execute
 from differential.trouble.generate import Sequence, Tool
 from harness.session import Session
 
-# Reads may confirm a write and fetch its outputs. A REST resource that polls reads five times in three seconds, and
-# nine times in the default `lag`.
-MAX_READS_AFTER_WRITE = 3
+# A REST resource reads five times in the three seconds that a removed value has to disappear, and nine times in the
+# default `lag`.
+MAX_READS_AFTER_WRITE = 5
 
 
 @dataclass

@@ -105,7 +105,7 @@ def test_kept_drift_leads_to_no_replacement_or_removal(host):
     file_package.save(host, "volume", changed | {"size": 1})
 
     for size in (2, 3):
-        assert "Undoing it replaces the object" in apply(size).diagnostics
+        assert "Undoing the change replaces the object" in apply(size).diagnostics
         assert apply(size).applied == {}
         assert file_package.load(host, "volume") == changed | {"size": size}
 

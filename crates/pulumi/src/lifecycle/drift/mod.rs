@@ -4,18 +4,18 @@
 //! again. Applying that plan would add writes that nobody asked for, so the update ignores the paths that only that plan
 //! changes. If that cannot keep a change, the update stops.
 
-use std::collections::BTreeSet;
+mod messages;
+
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
-use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{Action, same_value};
-use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
+use denobridge_sdk_gen::{Field, PropertyPath, Shape};
 
-use crate::changes::{self, Effect, OutsideChange, object_names, value_at};
+use self::messages::{drift_error, kept_warning, missing_object_error};
+use crate::changes::{self, Effect, OutsideChange, value_at};
 use crate::deployment::{Drift, RefreshStatus, ServerValues};
 use crate::errors::RequestError;
-use crate::property_value::PropertyValue;
 use crate::request::EngineRequest;
 use crate::request::recovery::{attempted_changes, find_object};
 use crate::resource::{KeptPaths, PriorState, ResourceEdit, ResourcePlan};
@@ -134,11 +134,6 @@ fn without_known_entries(request: &EngineRequest, stored: &PriorState, mut curre
     current
 }
 
-fn missing_object_error(request: &EngineRequest) -> RequestError {
-    let hint = "to create it again, run `pulumi up --refresh`. If the object exists, check the provider's settings";
-    request.hinted_error(Hinted::new("the object no longer exists, so it cannot be updated.").or_hint(hint))
-}
-
 /// Plans the edit from the `current` state. Returns that plan if it is in place, and the paths that it must ignore to
 /// keep the outside changes.
 async fn plan_with_drift(
@@ -159,8 +154,8 @@ async fn plan_with_drift(
     let outside = changes::outside_changes(request.fields(), &stored.value, &current.value);
     let (untouched, touched) = find_undone_changes(request, outside, plan, &fresh, edit).await;
     if !touched.is_empty() {
-        let fix = "the program edits the same value. To keep the change, copy it into the program. If another \
-                   resource manages the value, list it in `ignoreChanges` instead of editing it";
+        let fix = "the program edits it too, and a list or set is written whole. To keep the change, copy it into the \
+                   program. If another resource manages the value, list it in `ignoreChanges` instead of editing it";
         return Err(drift_error(request, &touched, edit, fresh.action, fix));
     }
     if untouched.is_empty() {
@@ -235,50 +230,6 @@ fn split_kept_paths(
     KeptPaths { recorded, hidden }
 }
 
-/// `refreshed_action` is that of the edit after a refresh.
-fn kept_warning(
-    request: &EngineRequest,
-    kept: &KeptPaths,
-    edit: &ResourceEdit<'_>,
-    refreshed_action: Action,
-) -> Hinted {
-    let name = &request.subject.name;
-    let names = quote_paths(request, kept.recorded.iter().chain(&kept.hidden), edit);
-
-    let mut message = format!("{name:?} differs from the program in {names}. This update keeps the server's values.");
-    if !kept.recorded.is_empty() {
-        message += &format!(" The next `pulumi up` resets {}.", quote_paths(request, &kept.recorded, edit));
-    }
-
-    let mut hint = format!(
-        "to keep a change for good, copy it into the program or list it in `ignoreChanges`. {}",
-        undo_hint(refreshed_action)
-    );
-    if request.is_script() {
-        hint += ". If the server made the change, the script can declare that with `x-computed` or `x-equality`";
-    }
-    Hinted::new(message).or_hint(hint)
-}
-
-/// Lists `paths`, without the entries that the provider copies to a map such as `tagsAll`.
-fn quote_paths<'c>(
-    request: &EngineRequest,
-    paths: impl IntoIterator<Item = &'c PropertyPath>,
-    edit: &ResourceEdit<'_>,
-) -> String {
-    let paths = Vec::from_iter(paths);
-    let is_computed = |path: &PropertyPath| {
-        path.first_property().and_then(|name| request.fields().by_pulumi(name)).is_some_and(|field| field.computed)
-    };
-    let is_copy = |path: &PropertyPath| {
-        let [_, key] = path.steps() else { return false };
-        is_computed(path) && paths.iter().any(|other| !is_computed(other) && other.steps().last() == Some(key))
-    };
-
-    let shown = paths.iter().filter(|path| !is_copy(path)).map(|path| format!("`{}`", shown_path(request, path, edit)));
-    Vec::from_iter(BTreeSet::from_iter(shown)).join(", ")
-}
-
 /// Returns the inputs whose values differ between two states.
 fn changed_inputs<'a>(
     request: &'a EngineRequest,
@@ -289,49 +240,7 @@ fn changed_inputs<'a>(
     Vec::from_iter(inputs.filter(|field| differs(field, &stored.value, &current.value))).into_iter()
 }
 
-/// Returns a path for `ignoreChanges`. It leaves out the map keys of a secret.
-fn shown_path(request: &EngineRequest, path: &PropertyPath, edit: &ResourceEdit<'_>) -> PropertyPath {
-    let property = path.first_property().unwrap_or_default();
-    let is_secret = request.fields().by_pulumi(property).is_some_and(|field| field.sensitive)
-        || edit.outputs.get(property).is_some_and(PropertyValue::contains_secret);
-
-    if is_secret { declared_prefix(path, request.fields()) } else { path.clone() }
-}
-
-fn drift_error(
-    request: &EngineRequest,
-    changes: &[OutsideChange],
-    edit: &ResourceEdit<'_>,
-    refreshed_action: Action,
-    keep: &str,
-) -> RequestError {
-    let names = quote_paths(request, changes.iter().map(|change| &change.path), edit);
-    let message = format!("the update could undo a change that was made outside Pulumi, in {names}.");
-    request.hinted_error(Hinted::new(message).or_hint(format!("{keep}. {}", undo_hint(refreshed_action))))
-}
-
-fn undo_hint(refreshed_action: Action) -> &'static str {
-    match refreshed_action {
-        Action::Replace => "Undoing it replaces the object, which `pulumi preview --refresh` shows",
-        _ => "To preview and undo it, run `pulumi up --refresh`",
-    }
-}
-
 fn differs(field: &Field, one: &Value, other: &Value) -> bool {
     let values = one.attribute(&field.terraform).zip(other.attribute(&field.terraform));
     values.is_some_and(|(one, other)| !same_value(one, other))
-}
-
-/// Returns the part of `path` before its first name that the schema does not declare.
-fn declared_prefix(path: &PropertyPath, root: &ObjectNames) -> PropertyPath {
-    let mut names = Some(root);
-    let is_declared = |step: &&PropertyStep| {
-        let PropertyStep::Name(name) = step else { return true };
-        let shape: Option<&Shape> = names.and_then(|names| names.by_pulumi(name)).map(|field| &field.shape);
-
-        names = shape.and_then(object_names);
-        shape.is_some()
-    };
-
-    path.steps().iter().take_while(is_declared).cloned().collect()
 }

@@ -109,3 +109,20 @@ Deno.test("an interrupted create keeps its outputs and its defaults", async () =
   deepEqual(created.state, { url: "u" });
   deepEqual([stored.public, stored.plan], [false, "free"]);
 });
+
+Deno.test("an interrupted create still looks for an ignored boolean", async () => {
+  const controller = new AbortController();
+  const stored = { ...object, public: true };
+
+  await using server = fakeApi(({ method, text }) => {
+    if (method === "PATCH") Object.assign(stored, JSON.parse(text));
+    if (method !== "POST") return stored;
+
+    controller.abort();
+    return { id: 1, ...PRIVATE };
+  });
+
+  await thing(server, { props })
+    .send("create", { props: PRIVATE }, { signal: controller.signal });
+  equal(stored.public, false);
+});

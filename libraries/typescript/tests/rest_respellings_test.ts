@@ -38,8 +38,8 @@ function labels(definition: Json = { props }) {
   return Object.assign(server, {
     api,
     create: (props: Json) => write("create", { props }),
-    update: (currentProps: Json, nextProps: Json, unfinished?: boolean) =>
-      write("update", { id: "1", currentProps, nextProps, unfinished }),
+    update: (currentProps: Json, nextProps: Json, flags?: Json) =>
+      write("update", { id: "1", currentProps, nextProps, ...flags }),
   });
 }
 
@@ -115,11 +115,14 @@ Deno.test("the update that finishes a create records its values", async () => {
   const configured = { color: "#ff0000" };
 
   await using retried = labels();
-  await retried.update(configured, configured, true);
+  await retried.update(configured, configured, { unfinished: true });
+  await using resumed = labels();
+  const flags = { unfinished: true, resumed: true };
+  await resumed.update({ color: "ff0000" }, configured, flags);
   await using twoSteps = labels({ props, updateAfterCreate: true });
   await twoSteps.create(configured);
 
-  for (const server of [retried, twoSteps]) {
+  for (const server of [retried, resumed, twoSteps]) {
     const updated = await server.update({ color: "ff0000" }, configured);
     deepEqual(summaries(updated), RESPELLED);
   }
@@ -134,4 +137,16 @@ Deno.test("an exact or equivalent value does not warn", async () => {
     const created = await server.create({ color });
     deepEqual([summaries(created), created.respelledValues], [[], undefined]);
   }
+});
+
+Deno.test("a value that only an update respells is recorded", async () => {
+  await using server = labels();
+  const created = { color: "#ff0000" };
+  const edited = { ...created, note: "new" };
+  server.api.stored = { ...created };
+
+  deepEqual(summaries(await server.update(created, edited)), RESPELLED);
+
+  const refreshed = { ...server.api.stored };
+  deepEqual(summaries(await server.update(refreshed, edited)), RESPELLED);
 });

@@ -88,6 +88,18 @@ def test_respelled_value_fails_only_if_an_edit_is_ignored(host, api):
     assert "x-equality" in refusal
 
 
+@pytest.mark.warns(RESPELLED, "Adopting the existing object")
+def test_interrupted_create_with_a_respelled_value_is_adopted(host, api):
+    api.quirks |= {"strips_hash", "fails_after_storing_color"}
+    install_thing(host, 'unique: ["name"], list: ({ api }) => api.get("/things"),')
+    assert not host.apply(thing(color="#ff0000")).ok
+
+    host.workspace.env["DENOBRIDGE_ADOPT"] = "interrupted"
+    host.apply(thing(color="#ff0000")).check()
+    host.apply(thing(color="#ff0000"), refresh=True).check()
+    assert len(api.things) == 1
+
+
 @pytest.mark.warns("The new object cannot be read")
 def test_create_survives_a_failed_read(host, api):
     api.quirks.add("no_item_read")

@@ -130,6 +130,10 @@ pub(crate) struct UpdateRequest {
     /// Set to `true` if the update finishes a failed `create` or an adoption. Otherwise omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfinished: Option<bool>,
+    /// Set to `true` if the update adopts an object that an interrupted create has made from the desired props. Otherwise
+    /// omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resumed: Option<bool>,
     /// The last `respelledValues` that `create` or `update` returned for the object. Otherwise omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub respelled_values: Option<Json>,

@@ -156,23 +156,29 @@ fn resolve_created_id(
     reported
 }
 
+/// The reason for an update.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Edit,
+    /// It finishes a failed create, or adopts an object.
+    Finish,
+    /// It adopts the object of a recorded create.
+    Resume,
+}
+
 pub(super) async fn update(context: &Context, script: &Script, request: Update<'_>) -> Result<Outcome, Diagnostic> {
-    let is_unfinished = partial_create::is_marked(request.private);
-    call_update(context, script, request, is_unfinished).await
+    let purpose = if partial_create::is_marked(request.private) { Purpose::Finish } else { Purpose::Edit };
+    call_update(context, script, request, purpose).await
 }
 
-/// Finishes an adoption with `update`.
-pub(super) async fn adopt(context: &Context, script: &Script, request: Update<'_>) -> Result<Outcome, Diagnostic> {
-    call_update(context, script, request, true).await
-}
-
-/// Calls `update`. A new object may lack the write-only props, so they count as changed if `is_new` is set.
-async fn call_update(
+/// Calls `update`. A new object may lack the write-only props, so they count as changed unless this is an edit.
+pub(super) async fn call_update(
     context: &Context,
     script: &Script,
     request: Update<'_>,
-    is_new: bool,
+    purpose: Purpose,
 ) -> Result<Outcome, Diagnostic> {
+    let is_new = purpose != Purpose::Edit;
     let Update { config, prior, planned, private } = request;
 
     // Without `update`, only a change that does not affect the object is planned as an update.
@@ -202,6 +208,7 @@ async fn call_update(
         write_only_changed: reports_change.then_some(is_write_only_changed),
         origin: PRIVATE.origin.load(private),
         unfinished: is_new.then_some(true),
+        resumed: (purpose == Purpose::Resume).then_some(true),
         respelled_values: PRIVATE.respelled_values.load(private),
     };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config).with_prior(&prior));

@@ -75,7 +75,7 @@ promise(
   async ({ server, apply }) => {
     server.show = (object) => ({ ...object, name: "A" });
 
-    quiet(await apply({ name: "a", open: false }));
+    warns(await apply({ name: "a", open: false }), "respelled");
     deepEqual(server.received("PATCH"), []);
   },
 );

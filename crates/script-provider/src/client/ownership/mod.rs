@@ -70,6 +70,13 @@ pub(crate) enum Claim {
     Deleted,
 }
 
+/// An object that a create has returned without an error.
+struct FinishedObject {
+    object: Value,
+    /// The URN of its resource. Terraform sends no address.
+    urn: Option<String>,
+}
+
 /// The owners that one provider configuration knows.
 pub(crate) struct Ownership {
     host: Option<Arc<dyn HostState>>,
@@ -82,7 +89,7 @@ pub(crate) struct Ownership {
     /// The objects that scripts with `read` have created, by script and ID.
     created: Mutex<HashMap<(PathBuf, String), Vec<Value>>>,
     /// The objects that creates have returned without an error, by script and ID. No delete may remove them.
-    finished: Mutex<HashMap<(PathBuf, String), Vec<Value>>>,
+    finished: Mutex<HashMap<(PathBuf, String), Vec<FinishedObject>>>,
     /// The scripts that were reported as unable to find objects.
     warned: Mutex<HashSet<String>>,
     /// Each running create holds a read lock.
@@ -206,18 +213,26 @@ impl Ownership {
     }
 
     /// Records an object that a create has returned without an error. `try` and `check` delete their own objects.
-    pub(crate) fn record_finished(&self, script: &Script, id: &str, object: &Value) {
+    pub(crate) fn record_finished(&self, call: &Call, script: &Script, id: &str, object: Value) {
         if !self.lacks_host() {
-            self.finished.lock().entry(key(script, id)).or_default().push(object.clone());
+            let urn = call.subject().filter(|_| self.tool() == Tool::Pulumi).map(str::to_owned);
+            self.finished.lock().entry(key(script, id)).or_default().push(FinishedObject { object, urn });
         }
     }
 
-    /// Returns the objects of [`record_finished`](Self::record_finished) that have this ID.
-    pub(crate) fn finished_objects(&self, script: &Script, id: &str) -> Vec<Value> {
+    /// Returns the objects of [`record_finished`](Self::record_finished) that have this ID. Under Pulumi, that excludes
+    /// the call's own resource, whose replacements the protocol server guards.
+    pub(crate) fn finished_objects(&self, call: &Call, script: &Script, id: &str) -> Vec<Value> {
         let finished = self.finished.lock();
 
         // The key needs the file system, and most runs that delete create nothing.
-        if finished.is_empty() { Vec::new() } else { finished.get(&key(script, id)).cloned().unwrap_or_default() }
+        if finished.is_empty() {
+            return Vec::new();
+        }
+
+        let objects = finished.get(&key(script, id)).into_iter().flatten();
+        let others = objects.filter(|it| it.urn.is_none() || it.urn.as_deref() != call.subject());
+        others.map(|it| it.object.clone()).collect()
     }
 
     /// Records that a plan announces an adoption. Returns `false` if another resource was first.

@@ -122,7 +122,7 @@ pub(super) fn interrupted_errors(script: &Script, id: Option<&str>, doubt: Doubt
         ),
     };
 
-    let message = format!("{problem} This run created nothing, but the next run creates a new object.");
+    let message = format!("{problem} This run did not repeat the create, but the next run creates a new object.");
     let mut errors =
         Diagnostics::from(Diagnostic::error(MAY_EXIST_SUMMARY, Hinted::new(message).or_hint(fix).spaced()));
 
@@ -134,7 +134,7 @@ pub(super) fn interrupted_errors(script: &Script, id: Option<&str>, doubt: Doubt
 
 pub(super) fn orphan_error(process: u32) -> Diagnostic {
     let message = "The provider of a killed run is still running, and may be creating an object with these props. This \
-                   run created nothing.";
+                   run did not repeat the create.";
     let hint = format!("wait until the process {process} has exited, or terminate it. Then run again");
     Diagnostic::error(MAY_EXIST_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
 }

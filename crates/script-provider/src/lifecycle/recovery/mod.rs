@@ -27,7 +27,7 @@ use denobridge_hosts::tool::Tool;
 use self::recording::Ending;
 use self::resume::{Resumption, Subject};
 use self::search::{Found, Match, search};
-use super::apply::Attempt;
+use super::apply::{Attempt, Purpose};
 use super::object::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION};
 use super::{PRIVATE, apply, defaults, write_only};
 use crate::client::diagnostics::append_note;
@@ -302,7 +302,8 @@ async fn try_create<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Dia
                 return Err(messages::clash_error(&id).into());
             }
 
-            let result = adopt(context, script, request, *found, lifecycle).await;
+            let purpose = if is_recorded { Purpose::Resume } else { Purpose::Finish };
+            let result = adopt(context, script, request, *found, lifecycle, purpose).await;
             let outcome = result.inspect_err(|_| recording.iter().for_each(|recording| recording.refuse_adoption()))?;
             (outcome.into(), Some(id))
         }
@@ -419,7 +420,7 @@ async fn create_new<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Dia
 
     if subject.lifecycle.reads && subject.lifecycle.deletes && !attempt.outcome.diagnostics.has_errors() {
         let props = attribute(subject.planned, "props").clone();
-        ownership.record_finished(script, id, &object.clone().with_attribute("props", props));
+        ownership.record_finished(context.call(), script, id, object.clone().with_attribute("props", props));
     }
     attempt
 }
@@ -431,6 +432,7 @@ async fn adopt(
     request: Create<'_>,
     found: Match,
     lifecycle: Lifecycle,
+    purpose: Purpose,
 ) -> Result<Outcome, Diagnostics> {
     let Create { config, planned, private } = request;
     let Match { id, object, comparison, warnings } = found;
@@ -439,7 +441,8 @@ async fn adopt(
 
     let Outcome { state, mut diagnostics } = if lifecycle.updates {
         let prior = object.clone().with_attribute("props", confirmed_props(&comparison));
-        apply::adopt(context, script, Update { config: config.clone(), prior, planned: next, private }).await?
+        let request = Update { config: config.clone(), prior, planned: next, private };
+        apply::call_update(context, script, request, purpose).await?
     } else {
         let mut stored = next.with_attribute("id", Value::string(&id));
         for name in STATE_ATTRIBUTES {

@@ -86,7 +86,7 @@ pub(crate) async fn check_delete<F: Future<Output = Result<Comparison, Diagnosti
     compare: impl Fn(Value, Value) -> F,
 ) -> Result<Option<Diagnostic>, Diagnostics> {
     let Some(id) = attribute(stored, "id").as_str() else { return Ok(None) };
-    let created = script.runner.ownership.finished_objects(script, id);
+    let created = script.runner.ownership.finished_objects(context.call(), script, id);
     if created.is_empty() {
         return Ok(None);
     }

@@ -151,18 +151,19 @@ async fn server_fixture_born(setting: Json, url: &str, found: Json, born: &str) 
 async fn other_server_must_have_the_stored_object() {
     let found = |text: &str, born: &str| json!({ "props": { "text": text }, "state": { "born": born, "seen": "2" } });
     let plain = json!({ "type": "string" });
-    let state = create(&server_fixture(plain.clone(), "http://a", Json::Null).await).await;
+    let ours = server_fixture(plain.clone(), "http://a", Json::Null).await;
+    let state = ours.apply_ok(&json!({ "text": "old", "zone": "a" }), None).await;
 
     let elsewhere = json!({ "props": { "text": "old", "zone": "b" }, "state": { "born": "1" } });
     let without_output = json!({ "props": { "text": "theirs" }, "state": {} });
 
     for other in [elsewhere, without_output, found("old", "2"), json!({ "exists": false })] {
-        let theirs = server_fixture(plain.clone(), "http://b", other).await;
+        let theirs = server_fixture(plain.clone(), "http://b", other.clone()).await;
 
         for diagnostics in [theirs.refresh(&state).await.1, theirs.resource().destroy(&state).await.report.diagnostics]
         {
             let text = theirs.render_diagnostics(&diagnostics);
-            assert!(text.contains("DENOBRIDGE_ACCEPT_SETTINGS=url"), "{text}");
+            assert!(text.contains("DENOBRIDGE_ACCEPT_SETTINGS=url"), "{other}: {text}");
         }
         assert!(!theirs.take_calls().iter().any(|call| call.contains("delete")));
     }

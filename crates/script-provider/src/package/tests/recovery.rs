@@ -328,7 +328,11 @@ async fn second_create_of_an_object_warns() {
     let (state, text) = create("b", "eu").await;
     assert!(text.contains(r#"Two resources share the object "x""#), "{text}");
 
+    // A delete spares the object of a create, unless that object is gone.
+    fixture.set_responses(&json!({ "find": { "result": {} }, "read": { "result": { "exists": false } } }));
     assert!(!fixture.resource().destroy(&state).await.report.failed());
+
+    fixture.set_responses(&json!({ "find": { "result": {} } }));
     assert_eq!(create("b", "eu").await.1, "");
 }
 

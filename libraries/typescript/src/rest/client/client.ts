@@ -290,9 +290,12 @@ export function withoutVerifyPath(
   return copyClient(client, options, signal);
 }
 
-/** Returns a client for the same call whose requests Ctrl-C does not abort. */
-export function withoutSignal(client: RestClient): RestClient {
-  return copyClient(client, client.options);
+/** Returns a client for the same call whose requests only `signal` aborts. */
+export function withSignal(
+  client: RestClient,
+  signal?: AbortSignal,
+): RestClient {
+  return copyClient(client, client.options, signal);
 }
 
 function copyClient(

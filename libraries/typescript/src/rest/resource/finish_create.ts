@@ -38,6 +38,9 @@ import {
 
 const UNREADABLE_SUMMARY = "The new object cannot be read";
 
+/** In milliseconds. A cancelled job gives the whole create two seconds. */
+const INTERRUPTED_READ_TIMEOUT = 1000;
+
 /**
  * Returns the outputs of a new object. They come from a final read if one is
  * needed, then from the update's response, then from the create's.
@@ -70,15 +73,14 @@ export async function finishCreate(
     const updated = await updateNewObject(remote, initialProps, unread);
     responses.unshift(updated.response);
 
-    if (remote.layout.definition.ready || jobStatus.hasJob) {
-      read = remote.layout.canRead
-        ? await waitUntilReady(remote, jobStatus)
-        : null;
-    } else if (needsRead(updated.response) || !isRecord(updated.response)) {
-      // The first read or the create's response has had every output.
-      read = updated.read ?? (read && await waitUntilVisible(remote)) ?? read;
-    } else {
+    const { canRead, definition } = remote.layout;
+    if (canRead && (definition.ready || jobStatus.hasJob)) {
+      read = await waitUntilReady(remote, jobStatus);
+    } else if (isRecord(updated.response) && !needsRead(updated.response)) {
       read = null;
+    } else {
+      // The first read or the create's response has had every output already.
+      read = updated.read ?? (read && await waitUntilVisible(remote)) ?? read;
     }
     latest = read ?? updated.read ?? updated.response;
   } else if (!needsRead(created.object)) {
@@ -126,9 +128,11 @@ async function waitUntilVisible(remote: Remote): Promise<PlainObject | null> {
     const object = await pollUntilVisible(remote, { isNew: true });
     if (object) return object;
   } catch (error) {
+    const object = await readAfterInterrupt(remote);
+
     // A read that failed or was interrupted does not contradict the create.
-    warnAboutFailedRead(remote, error);
-    return null;
+    if (!object) warnAboutFailedRead(remote, error);
+    return object;
   }
 
   if (searches) {
@@ -142,6 +146,14 @@ async function waitUntilVisible(remote: Remote): Promise<PlainObject | null> {
     `hint: check ${options}, or raise \`lag\``;
   rejectWrite(remote, [{ summary, detail }]);
   return null;
+}
+
+/** Reads once more after Ctrl-C, if that may show an ignored boolean. */
+async function readAfterInterrupt(remote: Remote): Promise<PlainObject | null> {
+  if (!remote.context.signal.aborted || !mayNeedUpdate(remote)) return null;
+
+  const signal = AbortSignal.timeout(INTERRUPTED_READ_TIMEOUT);
+  return await remote.uninterrupted(signal).find().catch(() => null);
 }
 
 function warnAboutFailedRead({ context, id }: Remote, error: unknown): void {

@@ -23,8 +23,8 @@ import {
   getSecrets,
   type RestClient,
   verifyCredentials,
-  withoutSignal,
   withoutVerifyPath,
+  withSignal,
 } from "../client/client.ts";
 import type { StepOptions, StepRequest } from "./definition.ts";
 import { acceptInvalidText, RestError } from "../client/error.ts";
@@ -143,10 +143,10 @@ export class Remote {
     return remote;
   }
 
-  /** Returns a `Remote` for this object whose requests Ctrl-C does not abort. */
-  uninterrupted(): Remote {
+  /** Returns a `Remote` for this object whose requests only `signal` aborts. */
+  uninterrupted(signal?: AbortSignal): Remote {
     const { api, context, id, layout, props } = this;
-    return new Remote(layout, withoutSignal(api), context, props, id);
+    return new Remote(layout, withSignal(api, signal), context, props, id);
   }
 
   /**

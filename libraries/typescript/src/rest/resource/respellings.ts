@@ -13,6 +13,7 @@ import { extraResult, rawRequest } from "../../protocol/context.ts";
 import {
   getAtPath,
   getChild,
+  isSameJson,
   type PlainObject,
   toCanonicalJson,
   toRecord,
@@ -84,7 +85,16 @@ export async function reportRespellings(
   // `denobridge check` finds and reports these differences itself.
   if (!layout.readsFields || layout.check) return;
 
-  const changes = await findRespellings(remote, storedProps, object);
+  const earlierProps = before && extractProps(remote, before);
+  const written = [
+    ...findChanges(remote, storedProps, object),
+    ...findRewrittenValues(remote, storedProps, earlierProps, object),
+  ];
+
+  const changes = [];
+  for (const change of written) {
+    if (await isRespelled(remote, change, object)) changes.push(change);
+  }
   if (changes.length === 0) return;
 
   for (const name of new Set(changes.map(({ path }) => path[0]))) {
@@ -98,7 +108,6 @@ export async function reportRespellings(
 
   const { salt = crypto.randomUUID(), digests: stored } = getRecord(remote);
   const digests = { ...stored };
-  const earlierProps = before && extractProps(remote, before);
 
   for (const { path, planned, observed } of changes) {
     // A value that the server already had may be drift that the write left.
@@ -112,16 +121,22 @@ export async function reportRespellings(
   Object.assign(context[extraResult] ?? {}, { respelledValues });
 }
 
-async function findRespellings(
+/**
+ * Returns the values that an update has only sent again, but that the server no
+ * longer has. It may respell a value in an update, but not in a create.
+ */
+function findRewrittenValues(
   remote: Remote,
   storedProps: PlainObject,
+  earlierProps: PlainObject | undefined,
   object: PlainObject,
-): Promise<Change[]> {
-  const respellings = [];
-  for (const change of findChanges(remote, storedProps, object)) {
-    if (await isRespelled(remote, change, object)) respellings.push(change);
-  }
-  return respellings;
+): Change[] {
+  if (!earlierProps) return [];
+
+  return findChanges(remote, {}, object).filter(({ path, planned, observed }) =>
+    isSameJson(getAtPath(storedProps, path), planned) &&
+    !isAlike(getAtPath(earlierProps, path), observed)
+  );
 }
 
 /** Whether a read shows neither the configured value nor the previous one. */

@@ -12,6 +12,7 @@ import {
   getChild,
   isRecord,
   type PlainObject,
+  toRecord,
   withoutPaths,
 } from "../../values/values.ts";
 import { ensureUnwrapped } from "./absent_props.ts";
@@ -98,23 +99,22 @@ export async function updateObject(
   }
 
   if (definition.ready) await waitUntilReady(remote, jobStatus);
+
+  // An interrupted create has written these props, so no value is a previous one.
+  const { resumed, unfinished } = toRecord(remote.context[rawRequest]);
   const confirmedObject = await confirmUpdate(
     remote,
-    currentProps,
+    resumed ? {} : currentProps,
     updated,
     jobStatus,
   );
   warnAboutKeptValues(remote, currentProps);
-  if (confirmedObject) {
+  if (confirmedObject && unfinished) {
     // A create that failed has recorded nothing, so all of its values are new.
-    await (getChild(remote.context[rawRequest], "unfinished")
-      ? reportRespellings(remote, {}, confirmedObject)
-      : reportRespellings(
-        remote,
-        currentProps,
-        confirmedObject,
-        before?.object,
-      ));
+    await reportRespellings(remote, {}, confirmedObject);
+  } else if (confirmedObject) {
+    const previous = before?.object;
+    await reportRespellings(remote, currentProps, confirmedObject, previous);
   }
   if (before && confirmedObject) {
     warnAboutErasedFields(remote, currentProps, before.object, confirmedObject);

@@ -27,6 +27,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
 use denobridge_framework::erased::{Delete, Read, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
+use denobridge_hosts::tool::Tool;
 
 use self::recovery::Comparison;
 use crate::client::diagnostics::append_note;
@@ -37,6 +38,16 @@ pub(crate) use extra_fields::ExtraFields;
 pub(crate) use plan::PlanResponse;
 pub(crate) use private_data::PRIVATE;
 pub(crate) use write_only::copy_hashes;
+
+/// Reads an object at the host's request.
+pub(crate) async fn refresh(context: &Context, script: &Script, request: Read<'_>) -> Outcome {
+    // Terraform refreshes nothing during an apply, so a host that keeps its provider has started another run.
+    let ownership = &script.runner.ownership;
+    if ownership.tool() != Tool::Pulumi {
+        ownership.forget_finished();
+    }
+    read(context, script, request).await
+}
 
 pub(crate) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Outcome {
     recovery::forget_records(context, script, &request.state);

@@ -220,6 +220,11 @@ impl Ownership {
         }
     }
 
+    /// Ends the apply that [`record_finished`](Self::record_finished) describes.
+    pub(crate) fn forget_finished(&self) {
+        self.finished.lock().clear();
+    }
+
     /// Returns the objects of [`record_finished`](Self::record_finished) that have this ID. Under Pulumi, that excludes
     /// the call's own resource, whose replacements the protocol server guards.
     pub(crate) fn finished_objects(&self, call: &Call, script: &Script, id: &str) -> Vec<Value> {

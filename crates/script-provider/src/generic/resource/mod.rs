@@ -71,7 +71,7 @@ impl ErasedResource for ScriptResource {
         }
 
         match script::of_resource(context, ScriptMethod::Read, &request.state) {
-            Ok(script) => lifecycle::read(context, &script, request).await,
+            Ok(script) => lifecycle::refresh(context, &script, request).await,
             Err(error) => Outcome::failed(error),
         }
     }

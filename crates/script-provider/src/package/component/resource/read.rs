@@ -49,7 +49,7 @@ impl TypedResource {
         let mut script = self.component.script.configured(context, ScriptMethod::Read)?;
         script.shares_reads = self.shares_reads;
 
-        let outcome = lifecycle::read(context, &script, Read { state: object, private }).await;
+        let outcome = lifecycle::refresh(context, &script, Read { state: object, private }).await;
         let mut diagnostics = layout.remap_diagnostics(outcome.diagnostics);
         let Some(result) = outcome.state else {
             if !diagnostics.has_errors() {

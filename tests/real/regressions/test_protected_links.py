@@ -50,11 +50,14 @@ def test_preview_stops_for_a_renamed_parent(pulumi):
 
 
 @pytest.mark.parametrize(("order", "protect"), [("create-first", False), ("terraform", True)])
-def test_depends_on_alone_allows_the_deletion(pulumi, order, protect):
+def test_depends_on_needs_protect_in_any_order(pulumi, order, protect):
     pulumi.workspace.env["DENOBRIDGE_REPLACEMENT_ORDER"] = order
     pulumi.up(store(False, protect=protect), preview=False).check()
 
-    assert pulumi.up(store(True, protect=protect)).check().deleted == ["store"]
+    outcome = pulumi.up(store(True, protect=protect))
+
+    assert (outcome.ok, outcome.deleted) == ((False, []) if protect else (True, ["store"]))
+    assert ('"signing" has `protect`' in outcome.diagnostics) == protect
 
 
 def test_provider_setting_stops_the_deletion(project):

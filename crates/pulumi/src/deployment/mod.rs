@@ -191,8 +191,8 @@ pub(crate) enum RefreshStatus {
 /// The reason for deleting the old object of a replacement first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum DeleteFirstReason {
-    /// The package uses Terraform's order.
-    PackageOrder,
+    /// The package uses Terraform's order. With `has_conflict`, no other order would work either.
+    PackageOrder { has_conflict: bool },
     /// The old and new objects cannot exist at once. The string describes the value that they share.
     Conflict(String),
     /// The old object no longer exists. `is_previewed` is false if a deletion in this deployment may have removed it.

@@ -36,7 +36,10 @@ impl OrderRules<'_> {
         match self.order {
             ReplacementOrder::GoBridge => None,
             ReplacementOrder::Terraform if self.is_bridged && changes_name(plan) => None,
-            ReplacementOrder::Terraform => Some(DeleteFirstReason::PackageOrder),
+            ReplacementOrder::Terraform => {
+                let has_conflict = !self.is_state_only && detector.find_conflict(self.identity).is_some();
+                Some(DeleteFirstReason::PackageOrder { has_conflict })
+            }
             ReplacementOrder::CreateFirst if self.is_state_only => None,
             ReplacementOrder::CreateFirst => {
                 let common = match detector.find_conflict(self.identity)? {

@@ -19,7 +19,9 @@ const ALLOW_DELETE_ENV_VAR: &str = "DENOBRIDGE_ALLOW_DELETE";
 pub(super) fn checked_links(request: &EngineRequest, deletes_first: Option<&DeleteFirstReason>) -> CheckedLinks {
     match deletes_first {
         _ if request.follows_go_bridge() || !request.deletes_remote_object() => CheckedLinks::None,
-        Some(DeleteFirstReason::Conflict(_)) => CheckedLinks::All,
+        Some(DeleteFirstReason::Conflict(_) | DeleteFirstReason::PackageOrder { has_conflict: true }) => {
+            CheckedLinks::All
+        }
         _ => CheckedLinks::Settings,
     }
 }

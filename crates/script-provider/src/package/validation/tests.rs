@@ -38,6 +38,8 @@ fn describes_constraint_violations() {
         (json!({ "type": "string", "pattern": "^[a-z]+$" }), json!("A"), "must match the pattern `^[a-z]+$`"),
         (json!({ "type": "string", "format": "ipv4" }), json!("x"), "must be an IPv4 address"),
         (json!({ "type": "string", "format": "email" }), json!("x"), "must be an email address"),
+        (json!({ "type": "string", "format": "idn-email" }), json!("x"), "must be an email address"),
+        (json!({ "type": "string", "format": "idn-hostname" }), json!("a b"), "must be a host name"),
         (json!({ "type": "integer", "minimum": 1 }), json!(0), "must be at least 1"),
         (json!({ "type": "number", "exclusiveMaximum": 10 }), json!(10), "must be less than 10"),
         (json!({ "type": "integer" }), json!(1.5), "must be an integer"),

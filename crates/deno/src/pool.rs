@@ -60,6 +60,8 @@ pub struct ScriptSpec {
     pub config_file: Option<String>,
     /// The script's permissions.
     pub permissions: Permissions,
+    /// The folder of the script's package. With one, `deny` also applies to data that is imported from elsewhere.
+    pub package_dir: Option<PathBuf>,
     /// The working directory and base for relative paths. Defaults to the current directory.
     pub working_directory: Option<PathBuf>,
     /// The environment variables to inherit.
@@ -85,6 +87,7 @@ impl ScriptSpec {
             script: script.into(),
             config_file: None,
             permissions: Permissions::default(),
+            package_dir: None,
             working_directory: None,
             inherited: InheritedEnv::All,
             environment: Vec::new(),

@@ -2,6 +2,7 @@
 //!
 //! This needs `deno info` and a search for links, so the result is cached until a file or folder behind it changes.
 
+mod data_imports;
 mod grants;
 mod graph;
 #[cfg(test)]

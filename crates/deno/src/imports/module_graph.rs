@@ -57,6 +57,8 @@ pub struct Module {
 struct Dependency {
     specifier: String,
     npm_package: Option<String>,
+    /// The import's `type` attribute, such as `json`.
+    assertion_type: Option<String>,
     code: Option<ResolvedSpecifier>,
     r#type: Option<ResolvedSpecifier>,
 }
@@ -73,6 +75,15 @@ impl Module {
         let imports =
             self.dependencies.iter().filter_map(|import| Some([&import.code.as_ref()?.specifier, &import.npm_package]));
         imports.flatten().filter_map(Option::as_deref)
+    }
+
+    /// Returns the URLs that the module imports as JSON, text, bytes or WebAssembly.
+    pub(crate) fn data_imports(&self) -> impl Iterator<Item = &str> {
+        self.dependencies.iter().filter_map(|import| {
+            let url = import.code.as_ref()?.specifier.as_deref()?;
+            let extension = Path::new(url).extension().unwrap_or_default();
+            (import.assertion_type.is_some() || extension == "json" || extension == "wasm").then_some(url)
+        })
     }
 
     fn is_in_node_modules(&self) -> bool {

@@ -182,3 +182,50 @@ async fn socket_grant_works_on_every_deno() {
         assert!(evaluate(deno, denied, &[], &code).await.is_err());
     }
 }
+
+#[needs(deno)]
+#[tokio::test]
+async fn deny_applies_to_imported_data() {
+    let fixture = PoolFixture::new(Limits::default());
+    let root = fixture.dir.path().canonicalize().unwrap();
+    let script = std::fs::read_to_string(root.join(fixture.write_script("").script)).unwrap();
+
+    for (file, text) in [
+        ("package/own.json", "{}"),
+        ("private/login.json", "{}"),
+        ("shared/table.json", "{}"),
+        ("shared/table.ts", r#"import "./table.json" with { type: "json" };"#),
+        ("shared/login.ts", r#"import "../private/login.json" with { type: "json" };"#),
+    ] {
+        std::fs::create_dir_all(root.join(file).parent().unwrap()).unwrap();
+        std::fs::write(root.join(file), text).unwrap();
+    }
+    std::os::unix::fs::symlink(root.join("private/login.json"), root.join("package/link.json")).unwrap();
+
+    let private = format!("read={}/private", root.display());
+    let cases = [
+        (r#""../private/login.json" with { type: "json" }"#, private.as_str(), true),
+        (r#""../private/login.json" with { type: "text" }"#, "read", true),
+        (r#""./link.json" with { type: "json" }"#, &private, true),
+        (r#""../shared/login.ts""#, &private, true),
+        (r#""../shared/table.json" with { type: "json" }"#, &private, false),
+        (r#""./own.json" with { type: "json" }; import "../shared/table.ts""#, "read", false),
+    ];
+    for (index, (import, deny, is_denied)) in cases.into_iter().enumerate() {
+        let path = root.join(format!("package/{index}.ts"));
+        std::fs::write(&path, format!("import {import};\n{script}")).unwrap();
+
+        let mut spec = fixture.spec();
+        spec.script = path.display().to_string();
+        spec.permissions = permissions("", deny);
+        spec.package_dir = Some(root.join("package"));
+
+        match fixture.pool.lifecycle(&spec, &CallOptions::default()).await {
+            Ok(_) => assert!(!is_denied, "{import}"),
+            Err(error) => {
+                assert!(is_denied && error.deny_list_advice(&spec.permissions).is_some(), "{import}: {error}")
+            }
+        }
+    }
+    fixture.pool.shutdown().await;
+}

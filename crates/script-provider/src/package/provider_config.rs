@@ -219,6 +219,8 @@ impl ProviderConfig {
         let mut permissions = BTreeMap::new();
         for (script, requested) in self.package.scripts.iter().zip(&requests) {
             let root = PackageRoot::of_script(&script.location, &script.file);
+            settings.script.package_dir = Some(root.path().to_owned());
+
             let grant = PermissionGrant { all: grant.all, allow: root.expand(&grant.allow)? };
             let allow = effective_permissions(&root.expand(requested)?, &grant);
             permissions.insert(script.file.clone(), Permissions { all: false, allow, deny: root.expand(&deny)? });

@@ -9,7 +9,7 @@ use crate::http::Transport;
 use crate::imports::{ScriptImports, library_copy};
 use crate::install::cache_folder;
 use crate::log::{LogLevel, LogSink};
-use crate::permission::PermissionRule;
+use crate::permission::{PermissionDenial, PermissionRule};
 use crate::pool::PoolOptions;
 use crate::process::{LaunchSpec, ProcessActivity, ScriptProcess};
 use crate::release::ReleaseDir;
@@ -40,6 +40,8 @@ struct CommandLine {
     environment: Vec<(OsString, OsString)>,
     /// The grants for the files of npm packages, which `arguments` includes.
     dependency_grants: DependencyGrants,
+    /// An imported file that the `deny` list covers.
+    denied_import: Option<PathBuf>,
 }
 
 impl ScriptEntry {
@@ -95,10 +97,15 @@ impl ScriptEntry {
         let variable = |name: &str| self.spec.inherited.variable(name, &self.spec.environment);
         let sandbox = Sandbox::new(&program, mode, &self.spec.permissions, variable).await;
 
-        let CommandLine { mut arguments, environment, dependency_grants } = self
+        let CommandLine { mut arguments, environment, dependency_grants, denied_import } = self
             .command_line(mode, &program, &sandbox.permissions, log)
             .await
             .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
+        if let Some(file) = denied_import {
+            let denied = PermissionDenial { permission: "read".to_owned(), target: Some(file.display().to_string()) };
+            let message = format!("it imports {}, which is outside its package", file.display());
+            return Err(ScriptErrorKind::PermissionDenied { denied: Box::new(denied), message, object: None });
+        }
         let mut environment = [environment, sandbox.environment].concat();
 
         // Deno's flags must precede the script, which is the last argument.
@@ -178,9 +185,8 @@ impl ScriptEntry {
         let Self { location, configuration, working_dir, .. } = self;
 
         let scripts = self.group.as_ref().map_or(std::slice::from_ref(location), |group| &group.scripts);
-        let (configuration, import_flags, mut environment) = if let Some(release) =
-            location.file().and_then(ReleaseDir::containing)
-        {
+        let release = location.file().and_then(ReleaseDir::containing);
+        let (configuration, import_flags, mut environment) = if let Some(release) = release.clone() {
             let prepared =
                 self.release.get_or_try_init(|| release.prepare(deno, configuration, scripts, cache_folder())).await?;
             (prepared.configuration.clone(), prepared.flags.clone(), prepared.environment.clone())
@@ -199,16 +205,20 @@ impl ScriptEntry {
 
         let mut dependency_grants = DependencyGrants::default();
         let mut flags = [permissions.flags(working_dir), import_flags.clone()].concat();
+        let query =
+            DependencyQuery { deno, scripts, configuration: &configuration, flags: &flags, environment: &environment };
+        let is_denied = |file: &Path| permissions.denies(&PermissionRule::new("read", file.to_str()), working_dir);
+
+        let mut denied_import = None;
+        let denies_reads =
+            PermissionRule::parse(&permissions.deny).iter().any(|rule| rule.is_all() || rule.kind == "read");
+        if denies_reads && let Some(package) = &self.spec.package_dir {
+            let package = release.as_ref().map_or(package.as_path(), ReleaseDir::root);
+            denied_import = query.find_denied_import(package, is_denied).await?;
+        }
+
         let reads_everything = flags.iter().any(|flag| flag == "--allow-all" || flag == "--allow-read");
         if !reads_everything || self.pool.dev_tools.recorder.is_some() {
-            let query = DependencyQuery {
-                deno,
-                scripts,
-                configuration: &configuration,
-                flags: &flags,
-                environment: &environment,
-            };
-            let is_denied = |file: &Path| permissions.denies(&PermissionRule::new("read", file.to_str()), working_dir);
             dependency_grants = query.grants(self.pool.options.limits.start, is_denied).await;
 
             let mut permissions = permissions.clone();
@@ -217,7 +227,7 @@ impl ScriptEntry {
         }
 
         let arguments = arguments(mode, location, &configuration, flags);
-        Ok(CommandLine { arguments, environment, dependency_grants })
+        Ok(CommandLine { arguments, environment, dependency_grants, denied_import })
     }
 
     /// Returns the path of the Deno executable, downloading it if necessary.

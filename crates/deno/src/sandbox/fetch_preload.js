@@ -1,6 +1,6 @@
-// Runs before a script, so that `fetch` sends each write once. Deno repeats any
-// request if a connection breaks that it has used before. A client without idle
-// connections never uses one twice.
+// Runs before a script, so that it sends each write once. Deno repeats any
+// request if a connection breaks that it has used before. `fetch` therefore gets
+// a client without idle connections, which never uses one twice.
 
 const IDEMPOTENT_METHOD = /^(GET|HEAD|OPTIONS|TRACE|PUT|DELETE)$/i;
 
@@ -37,4 +37,13 @@ globalThis.fetch = new Proxy(fetch, {
     const get = (_, name) => name === "client" ? client : init?.[name];
     return fetch(input, new Proxy({}, { get }));
   },
+});
+
+// `node:http` repeats a request too, but only if the request knows that its
+// socket is reused. The channel does not load that module.
+const specifier = "node:diagnostics_channel";
+const { subscribe } = await import(specifier);
+
+subscribe("http.client.request.created", ({ request }) => {
+  if (!IDEMPOTENT_METHOD.test(request.method)) request.reusedSocket = false;
 });

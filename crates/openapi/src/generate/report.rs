@@ -158,12 +158,12 @@ fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
         let text = format!("marks `{path}` as sensitive because of its name or context; review that");
         notes.push(Note::new(Topic::GuessedSecret, path, text));
     };
-    for attribute in attributes {
-        if attribute.is_secret && !attribute.field.is_sensitive() {
+    for attribute in attributes.into_iter().filter(|attribute| !attribute.is_id_part) {
+        if attribute.is_secret && !attribute.field.is_hidden() {
             add_guess(attribute.field.name);
         }
         visit(attribute.field.name, &attribute.field, &mut |path, field| {
-            if field.is_sensitive() && !field.schema.is_marked_secret() {
+            if field.is_hidden() && !field.schema.is_marked_secret() {
                 add_guess(path);
             }
         });

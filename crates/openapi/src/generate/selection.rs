@@ -49,6 +49,7 @@ impl<'d> Selection<'d> {
             resource.hide_nested_secrets();
         }
         revise_secrets(&mut selection.resources);
+        selection.resources.iter_mut().for_each(Resource::hide_by_structure);
         Ok(selection)
     }
 

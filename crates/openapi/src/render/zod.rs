@@ -38,9 +38,7 @@ impl Zod {
     /// The entry for a top-level prop. `examples` are values for `denobridge check` to try.
     pub(crate) fn prop(self, prop: &Attribute<'_>, examples: &[Json]) -> String {
         let mut keywords = input_keywords(&prop.field, prop.returned.as_ref(), prop.description);
-        if prop.is_secret {
-            keywords.insert("x-sensitive".to_owned(), json!(true));
-        }
+        apply_context(prop, &mut keywords);
 
         // An import cannot read such a prop, and no update could then apply its default.
         let is_out_of_reach = prop.writes == Writes::CreateOnly && prop.returned.is_none();
@@ -49,9 +47,7 @@ impl Zod {
             presence => presence,
         };
 
-        if prop.update_rejects_null && is_kept_when_removed(presence, &keywords) {
-            keywords.insert("x-keep-when-removed".to_owned(), json!(true));
-        }
+        keywords.extend(omission_keyword(&prop.field, presence, prop.update_rejects_null, &keywords));
         if !examples.is_empty() {
             keywords.insert("examples".to_owned(), json!(examples));
         }
@@ -72,9 +68,7 @@ impl Zod {
     /// The entry for a prop of a data source that another prop can stand in for.
     pub(super) fn alternative(self, attribute: &Attribute<'_>) -> String {
         let mut keywords = common_keywords(&attribute.field, attribute.description);
-        if attribute.is_secret {
-            keywords.insert("x-sensitive".to_owned(), json!(true));
-        }
+        apply_context(attribute, &mut keywords);
 
         declaration(&attribute.name, self.prop_type(attribute), Presence::Optional, keywords)
     }
@@ -82,9 +76,8 @@ impl Zod {
     /// The entry for a top-level output, unless its type is unknown.
     pub(crate) fn output(self, output: &Attribute<'_>, is_resource: bool) -> Option<String> {
         let mut keywords = common_keywords(&output.field, output.description);
-        if output.is_secret {
-            keywords.insert("x-sensitive".to_owned(), json!(true));
-        }
+        apply_context(output, &mut keywords);
+
         if output.returned.is_none() {
             keywords.insert("x-unreadable".to_owned(), json!(true));
         } else if is_resource && !output.is_id_part && STABLE_OUTPUTS.contains(&fold(output.field.name).as_str()) {
@@ -124,9 +117,7 @@ impl Zod {
                     let ty = self.input_type(&field.schema, &counterpart.unwrap_or_default());
 
                     let presence = presence(field);
-                    if field.schema.rejects_null() && is_kept_when_removed(presence, &keywords) {
-                        keywords.insert("x-keep-when-removed".to_owned(), json!(true));
-                    }
+                    keywords.extend(omission_keyword(field, presence, field.schema.rejects_null(), &keywords));
 
                     let keywords = self.with_api_name(keywords, &name, field);
                     entries.push(declaration(&name, nullable(ty, &field.schema), presence, keywords));
@@ -185,6 +176,15 @@ impl Zod {
     }
 }
 
+/// Marks an attribute whose context suggests a secret. Every plan prints the ID, so a script cannot mark its parts.
+fn apply_context(attribute: &Attribute<'_>, keywords: &mut Keywords) {
+    if attribute.is_id_part {
+        keywords.shift_remove("x-sensitive");
+    } else if attribute.is_secret {
+        keywords.insert("x-sensitive".to_owned(), json!(true));
+    }
+}
+
 fn presence<'d>(input: &Field<'d>) -> Presence<'d> {
     if input.is_required {
         return Presence::Required;
@@ -201,9 +201,20 @@ fn presence<'d>(input: &Field<'d>) -> Presence<'d> {
     }
 }
 
-/// Whether an update must omit a removed input that rejects `null`, because no check can learn its default.
-fn is_kept_when_removed(presence: Presence<'_>, keywords: &Keywords) -> bool {
-    matches!(presence, Presence::Optional) && keywords.contains_key("x-unreadable")
+/// Returns the keyword that says what happens to an omitted input, if it needs one.
+fn omission_keyword(
+    input: &Field<'_>,
+    presence: Presence<'_>,
+    rejects_null: bool,
+    keywords: &Keywords,
+) -> Option<(String, Json)> {
+    let name = match presence {
+        Presence::Optional if input.schema.is_issued => "x-computed",
+        // An update must omit such an input once it is removed, because no check can learn its default.
+        Presence::Optional if rejects_null && keywords.contains_key("x-unreadable") => "x-keep-when-removed",
+        _ => return None,
+    };
+    Some((name.to_owned(), json!(true)))
 }
 
 /// The keywords of an input. `returned` is its schema in a read's response.
@@ -269,7 +280,7 @@ fn common_keywords(field: &Field<'_>, description: &str) -> Keywords {
 
     // An open object is rendered as an untyped record, so one sensitive field makes the whole value sensitive.
     let inner = field.schema.element().unwrap_or(&field.schema);
-    if field.is_sensitive() || (is_open(inner) && inner.fields().iter().any(Field::is_sensitive)) {
+    if field.is_hidden() || (is_open(inner) && inner.fields().iter().any(Field::is_hidden)) {
         keywords.insert("x-sensitive".to_owned(), json!(true));
     }
     keywords

@@ -59,6 +59,8 @@ pub(crate) struct Attribute<'d> {
     pub description: &'d str,
     /// The schema in a read's response. Absent if the document shows that a read omits the field.
     pub returned: Option<Schema<'d>>,
+    /// The schema in the create's response, if the document shows the field there.
+    pub created: Option<Schema<'d>>,
     /// The field to extract if the API accepts a value but returns an object, such as `id` in `{"id": 1, "name": "a"}`.
     pub reference_field: Option<&'d str>,
     pub writes: Writes,
@@ -85,6 +87,7 @@ impl<'d> Attribute<'d> {
             field: field.clone(),
             description: field.schema.text("description"),
             returned: bodies.returned(field),
+            created: field.documented_in(&bodies.created),
             reference_field: None,
             writes: Writes::Both,
             update_rejects_null: bodies.update.field(field.name).is_some_and(|field| field.schema.rejects_null()),
@@ -115,6 +118,7 @@ impl<'d> Attribute<'d> {
             name: part.name.clone(),
             description: schema.keyword("description").as_str().unwrap_or(part.description),
             returned: Some(schema.clone()),
+            created: None,
             field: Field { name: part.field.unwrap_or_default(), is_required: true, variants: Variants::All, schema },
             reference_field: None,
             writes: Writes::Both,
@@ -140,6 +144,11 @@ impl<'d> Field<'d> {
 
         let counterpart = response.field(self.name).filter(|field| !field.schema.is("writeOnly"))?;
         Some(counterpart.schema.clone())
+    }
+
+    /// Like [`Self::counterpart_in`], but assumes nothing about an undocumented response.
+    pub(super) fn documented_in(&self, response: &Schema<'d>) -> Option<Schema<'d>> {
+        self.counterpart_in(response).filter(|_| !response.fields().is_empty())
     }
 }
 

@@ -96,7 +96,8 @@ impl<'d> Bodies<'d> {
             create: unwrap(create, create_wrappers.request),
             update: unwrap(update, update_wrappers.request),
             object: if is_item { object } else { unwrap(object, response_wrapper) },
-            created: unwrap(created, create_wrappers.response),
+            created: unwrap(created.clone(), create_wrappers.response)
+                .with_secrets_of(&created, create_wrappers.response),
             is_readable: matches!(reading, Reading::Object | Reading::Collection),
             create_wrappers,
             update_wrappers,

@@ -9,6 +9,7 @@ mod listing;
 mod nested_secrets;
 mod request;
 mod secrets;
+mod structure;
 
 use std::collections::HashSet;
 

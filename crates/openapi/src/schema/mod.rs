@@ -28,6 +28,10 @@ pub(crate) struct Schema<'d> {
     is_secret_value: bool,
     /// Whether the value is a name that the user chooses, which is never guessed to be secret.
     is_name: bool,
+    /// Whether plans hide the value only because of its position. It keeps its default and its examples.
+    pub is_concealed: bool,
+    /// Whether the value is a secret that the server may issue if the create omits it.
+    pub is_issued: bool,
     /// Whether `sources` has the schemas of several variants.
     is_union: bool,
     /// The schema objects that describe the value, the most specific first.
@@ -82,6 +86,15 @@ impl<'d> Schema<'d> {
         match &self.kind {
             Kind::Object(fields) => fields,
             _ => &[],
+        }
+    }
+
+    /// The fields of the objects inside any lists and maps.
+    pub(crate) fn innermost_fields_mut(&mut self) -> Vec<&mut Field<'d>> {
+        match &mut self.kind {
+            Kind::Array(element) | Kind::Map(element) => element.innermost_fields_mut(),
+            Kind::Object(fields) => fields.iter_mut().collect(),
+            _ => Vec::new(),
         }
     }
 

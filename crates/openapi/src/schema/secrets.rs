@@ -31,6 +31,18 @@ impl<'d> Schema<'d> {
         self.is_name = !self.is_marked_secret();
     }
 
+    /// Adds the secrets that lie beside this object, which `envelope` holds in the field `wrapper`.
+    pub(crate) fn with_secrets_of(mut self, envelope: &Self, wrapper: Option<&str>) -> Self {
+        let (Kind::Object(fields), Some(wrapper)) = (&mut self.kind, wrapper) else { return self };
+
+        for field in envelope.fields().iter().filter(|field| field.name != wrapper && field.suggests_secret()) {
+            if fields.named(field.name).is_none() {
+                fields.push(field.clone());
+            }
+        }
+        self
+    }
+
     /// Marks the private parts of an object that is a JSON Web Key.
     pub(super) fn mark_private_key_parts(&mut self) {
         if let Kind::Object(fields) = &mut self.kind
@@ -88,6 +100,17 @@ impl<'d> Schema<'d> {
 
 impl Field<'_> {
     /// Whether plans must hide the value.
+    pub(crate) fn is_hidden(&self) -> bool {
+        self.schema.is_concealed || self.is_sensitive()
+    }
+
+    /// Whether the value can be any text, and is not the name that the user gives the object.
+    pub(crate) fn is_free_text(&self) -> bool {
+        let inner = self.schema.innermost();
+        matches!(inner.kind, Kind::String) && !inner.text("format").starts_with("date") && !self.schema.is_name
+    }
+
+    /// Whether the document or a name suggests that the value is secret, or not returned.
     pub(crate) fn is_sensitive(&self) -> bool {
         self.suggests_secret() || (self.schema.is_write_only() && !self.schema.is_name)
     }
@@ -122,9 +145,9 @@ impl Field<'_> {
         }
     }
 
-    /// Whether the field, or one at any depth in it, is sensitive.
+    /// Whether the field, or one at any depth in it, is hidden.
     pub(crate) fn contains_sensitive(&self) -> bool {
-        self.is_sensitive() || self.schema.innermost().fields().iter().any(Self::contains_sensitive)
+        self.is_hidden() || self.schema.innermost().fields().iter().any(Self::contains_sensitive)
     }
 }
 

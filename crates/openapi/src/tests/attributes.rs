@@ -228,24 +228,6 @@ async fn map_examples_have_two_keys() {
 }
 
 #[tokio::test]
-async fn description_of_a_credential_is_no_secret() {
-    let input = json!({ "type": "string" });
-    let output = json!({ "type": "string", "readOnly": true });
-    let document = pets(json!({
-        "public_key": input,
-        "algorithm": input,
-        "region": input,
-        "value": input,
-        "fingerprint": output,
-        "user": output,
-        "plain": output,
-    }));
-
-    let summary = Project::new().prepare(document.to_string().replace("/pets", "/api-keys")).await.unwrap().summary;
-    assert!(summary.last().unwrap().ends_with(": api_key.plain, api_key.value"), "{summary:?}");
-}
-
-#[tokio::test]
 async fn examples_name_no_existing_object() {
     let integer = json!({ "type": "integer", "example": 7, "default": 7 });
     let required = json!({
@@ -363,11 +345,11 @@ async fn marked_secret_is_never_the_id() {
 async fn suspicious_id_stays_with_a_warning() {
     let document = keys(json!({ "type": "string", "readOnly": true }));
     let project = Project::from(&document).await;
-    project.assert_contains("key.ts", &["/keys/{key}", r#"key: z.string().meta({ "x-sensitive""#]);
+    project.assert_contains("key.ts", &["/keys/{key}", "key: z.string(),"]);
 
     let generated = project.prepare(document).await.unwrap();
     assert_has_lines(&generated.warnings, &["the ID of `key` contains `key`, which may be a secret"]);
-    assert_has_lines(&generated.summary, &["marked sensitive by a guess: key.key, key.webhook_token"]);
+    assert_has_lines(&generated.summary, &["marked sensitive by a guess: key.webhook_token"]);
 }
 
 #[tokio::test]

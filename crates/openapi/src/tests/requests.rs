@@ -572,3 +572,9 @@ async fn declares_only_the_updates_that_the_document_settles() {
         }
     }
 }
+
+#[tokio::test]
+async fn patch_gets_no_guessed_fact() {
+    let document = pets(json!({ "name": { "type": "string" }, "note": { "type": "string" } }));
+    Project::from(document).await.assert_lacks("pet.ts", &["partial", "merge"]);
+}

@@ -114,8 +114,10 @@ async fn chosen_name_is_no_secret() {
         let document = pets(json!({ field: { "type": "string" } })).to_string();
         document.replace("petId", field)
     };
-    assert_eq!(guesses(named("flag_key")).await, "");
-    assert_eq!(guesses(named("api_key")).await, "pet.api_key");
+    for (field, is_suspicious) in [("flag_key", false), ("api_key", true)] {
+        let warnings = Project::new().prepare(named(field)).await.unwrap().warnings;
+        assert_eq!(warnings.iter().any(|warning| warning.contains("may be a secret")), is_suspicious, "{field}");
+    }
 
     let text = json!({ "type": "string" });
     let pair = pets(json!({ "key": text, "value": text, "deploy_key": text })).to_string();
@@ -170,4 +172,67 @@ async fn output_of_only_the_create_is_sensitive() {
     document["paths"]["/pets"]["post"]["responses"]["2XX"]["content"]["application/json"]["schema"] = created;
 
     assert_eq!(guesses(document).await, "pet.pin");
+}
+
+/// Returns a document whose reads lack the fields that `Pet` has besides `name`.
+fn with_narrow_read(fields: Json) -> Json {
+    let mut document = pets(fields);
+    let read = json!({ "properties": { "id": { "type": "integer" }, "name": { "type": "string" } } });
+
+    document["paths"]["/pets/{petId}"]["get"] =
+        json!({ "responses": { "200": { "content": { "application/json": { "schema": read } } } } });
+    document
+}
+
+#[tokio::test]
+async fn hides_free_strings_that_are_not_returned() {
+    let (text, date) = (json!({ "type": "string" }), json!({ "type": "string", "format": "date" }));
+    let fields = json!({ "name": text, "plain": text, "born": date, "color": { "enum": ["red"] }, "age": { "type": "integer" } });
+
+    assert_eq!(guesses(pets(fields.clone())).await, "");
+    assert_eq!(guesses(with_narrow_read(fields)).await, "pet.plain");
+}
+
+#[tokio::test]
+async fn credential_shows_only_its_name_description_and_type() {
+    let text = json!({ "type": "string" });
+    let document =
+        pets(json!({ "name": text, "description": text, "type": text, "public_key": text, "material": text }))
+            .to_string();
+
+    assert_eq!(guesses(document.replace("/pets", "/keys")).await, "key.material");
+    assert_eq!(guesses(document.replace("/pets", "/project/keys")).await, "project_key.material");
+    assert_eq!(guesses(document).await, "");
+}
+
+#[tokio::test]
+async fn issued_secret_is_computed() {
+    let fields = json!({ "name": { "type": "string" }, "secret": { "type": "string" } });
+    let mut document = with_narrow_read(fields.clone());
+    Project::from(&document).await.assert_contains("pet.ts", &[r#""x-computed": true"#]);
+
+    document["components"]["schemas"]["Pet"]["required"] = json!(["secret"]);
+    for document in [document, pets(fields)] {
+        Project::from(document).await.assert_lacks("pet.ts", &["x-computed"]);
+    }
+}
+
+#[tokio::test]
+async fn path_parameter_is_never_hidden() {
+    let document = pets(json!({ "token": { "type": "string", "readOnly": true } })).to_string();
+    let project = Project::from(document.replace("/pets", "/tokens").replace("{petId}", "{token}")).await;
+
+    project.assert_lacks("token.ts", &["x-sensitive"]);
+}
+
+#[tokio::test]
+async fn stores_a_secret_beside_the_wrapped_object() {
+    let text = json!({ "type": "string" });
+    let mut document = pets(json!({ "name": text }));
+    let envelope = json!({ "properties": { "pet": { "$ref": "#/components/schemas/Pet" }, "plain_token": text, "message": text } });
+    document["paths"]["/pets"]["post"]["responses"]["2XX"]["content"]["application/json"]["schema"] = envelope;
+
+    let project = Project::from(document).await;
+    project.assert_contains("pet.ts", &[r#"unwrap: "pet""#, "plainToken", "x-unreadable"]);
+    project.assert_lacks("pet.ts", &["message"]);
 }

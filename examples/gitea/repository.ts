@@ -8,6 +8,7 @@ export default new RestResource(api, {
   path: "/repos/{owner}/{name}",
   collection: "/orgs/{owner}/repos",
   // Gitea keeps the fields that a repository's PATCH omits.
+  update: { partial: true },
   omitUnchanged: true,
   props: z.object({
     owner: z.string().describe("The organization."),

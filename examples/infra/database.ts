@@ -41,6 +41,8 @@ function hashPassword(password: string): string {
 export default resource(Props, State).options({
   description: "A database with one owner.",
   id: "{name}",
+  // Other updates must not reset a password that the owner has changed.
+  omitUnchanged: true,
 }).methods({
   async create(call) {
     const { name, owner, writeOnly } = call.props;
@@ -69,11 +71,7 @@ export default resource(Props, State).options({
 
     const { owner, writeOnly } = call.props;
     stored.owner = owner;
-
-    // Other updates must not reset a password that the owner has changed.
-    if (writeOnly && call.writeOnlyChanged) {
-      stored.passwordHash = hashPassword(writeOnly.password);
-    }
+    if (writeOnly) stored.passwordHash = hashPassword(writeOnly.password);
 
     await disk.update("databases", call.key.name, stored);
     return { state: stateOf(call.key.name, stored) };

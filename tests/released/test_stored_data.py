@@ -659,6 +659,7 @@ def test_adopted_objects_can_be_replaced(box):
 @since_0_6
 def test_update_omits_an_unchanged_password(box):
     open_stack(box, "workspace")
+    box.edit("site/label.ts", "omitUnchanged: true", "update: { partial: true }, omitUnchanged: true")
     labels = list(box.work.glob("label-*.json"))
     for label in labels:
         box.edit(label.name, "first password", "the user's password")
@@ -729,6 +730,7 @@ def test_configured_version_decides_about_a_password(box):
     preview = box.run("pulumi preview --refresh --expect-no-changes")
     assert "since its SDK was generated" not in preview
 
+    box.edit("site/user.ts", ".methods(", ".options({ omitUnchanged: true }).methods(")
     for program in ("main.tf", "Pulumi.yaml"):
         box.edit(program, "first password", "second password")
     edit_and_deploy(box, "reader", "writer")
@@ -1047,7 +1049,7 @@ def test_embedded_rest_package_runs_without_its_folder(box):
         assert "since its SDK was generated" not in box.run(f"pulumi preview --expect-no-changes {ONLY_BUG}")
 
         box.edit("Pulumi.yaml", "00aabb", "ffaabb")
-        box.run(f"pulumi up --yes --skip-preview {ONLY_BUG}")
+        assert "Missing option `merge`" in box.run(f"pulumi up --yes --skip-preview {ONLY_BUG}")
 
     assert labels(box)["ffaabb"] == stored | {"color": "ffaabb"}
 

@@ -18,7 +18,7 @@ pub enum BuildError {
     #[error(transparent)]
     Typed(#[from] ProviderError),
     #[error("{0}")]
-    Misspelling(String),
+    Declaration(String),
     #[error(transparent)]
     Staging(#[from] StagingError),
     #[error("{0}")]

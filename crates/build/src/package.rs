@@ -13,7 +13,7 @@ use denobridge_script_package::{self as script_package, Collector};
 use denobridge_script_provider::generic::{GenericOptions, Runtime};
 use denobridge_script_provider::package::facts::missing_fact_warnings;
 use denobridge_script_provider::package::facts::{Facts, Verification};
-use denobridge_script_provider::package::{check_spelling, schema_warnings};
+use denobridge_script_provider::package::{check_declarations, schema_warnings};
 
 use crate::WarningHandler;
 use crate::error::BuildError;
@@ -47,7 +47,7 @@ pub async fn load_package(
     let load_options = LoadOptions { allow: options.allow.clone(), ..LoadOptions::default() };
     let mut opened = folder::open(call, &options.path, &load_options, &collector).await?;
 
-    check_spelling(&opened.package).map_err(BuildError::Misspelling)?;
+    check_declarations(&opened.package).map_err(BuildError::Declaration)?;
 
     let warnings = schema_warnings(&opened.package, Tool::Terraform);
     for warning in warnings.into_iter().chain(missing_fact_warnings(&opened.package)) {

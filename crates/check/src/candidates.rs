@@ -79,6 +79,10 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
         }
     }
 
+    // Every plan prints the ID, so no part of it can be a secret.
+    let id_parts = target.id_parts().unwrap_or_default();
+    fixes.retain(|fix| !fix.changes.paths_with("x-sensitive").any(|path| id_parts.iter().any(|part| part == path)));
+
     // Options can only be tried on REST resources. Schema keywords work for any script.
     fixes.retain(|fix| target.rest().is_some() || fix.changes.options.is_empty());
     fixes

@@ -17,7 +17,7 @@ pub struct CallRecord {
     pub grace_with_id: Option<Duration>,
     stderr: Mutex<Option<String>>,
     pub(crate) denied_commands: DeniedCommands,
-    pub(crate) earlier_denials: DeniedCommands,
+    pub(crate) process_denials: DeniedCommands,
 }
 
 impl CallRecord {
@@ -42,14 +42,14 @@ impl CallRecord {
         self.stderr.lock().clone()
     }
 
-    /// Removes and returns Deno's error messages for the commands that it refused to start.
-    pub fn take_denied_commands(&self) -> Vec<String> {
-        self.denied_commands.take()
+    /// Returns Deno's error messages for the commands that it refused to start, for this call or before it.
+    pub fn denied_commands(&self) -> Vec<String> {
+        self.denied_commands.messages()
     }
 
-    /// Like [`Self::take_denied_commands`], for the refusals that belong to no call, as while the script loaded.
-    pub fn take_earlier_denials(&self) -> Vec<String> {
-        self.earlier_denials.take()
+    /// Like [`Self::denied_commands`], but includes the refusals of parallel calls.
+    pub fn process_denials(&self) -> Vec<String> {
+        self.process_denials.messages()
     }
 
     pub(crate) fn set_stderr_excerpt(&self, excerpt: Option<String>) {

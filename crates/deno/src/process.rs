@@ -324,6 +324,8 @@ impl ScriptProcess {
                     progress: progress.clone().filter(|_| method == "invoke"),
                 };
                 let denied_commands = record.denied_commands.for_method(method);
+                self.shared.denied_commands.copy_to(denied_commands.as_ref());
+
                 let pending = PendingCall { progress, reported_id, output, locks: Some(lock_sender), denied_commands };
                 let mut call = self.shared.send(&route.to_string(), params, pending)?;
                 self.wait_for_response(Some(call.id), call.response(), lock_requests, running).await
@@ -334,7 +336,7 @@ impl ScriptProcess {
                 self.wait_for_response(None, response, lock_requests, running).await
             }
         };
-        self.shared.forward_denied_commands(record.earlier_denials.for_method(method), &outcome);
+        self.shared.denied_commands.copy_to(record.process_denials.for_method(method).as_ref());
 
         match outcome {
             Ok(value) => {

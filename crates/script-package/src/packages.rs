@@ -116,7 +116,7 @@ impl ScriptPackages {
             call.log(LogLevel::Info, LOG_MODULE, &notice);
         }
 
-        let instance = self.instantiate(call, loaded).await?;
+        let instance = self.instantiate(call, loaded, embedded.is_some()).await?;
 
         // The SDK stores this metadata in its parameter. Later runs use it to load the scripts and detect a stale SDK.
         let mut metadata = StoredMetadata::new(instance.package.name.clone(), instance.package.version.clone());
@@ -166,7 +166,7 @@ impl ScriptPackages {
         // Programs and stacks refer to the package by the SDK's version.
         opened.package.version.clone_from(&metadata.version);
         let renamed = former_names::resource_types(&opened.package);
-        let instance = self.instantiate(call, opened).await?;
+        let instance = self.instantiate(call, opened, metadata.embedded().is_some()).await?;
         let mut served = self.record_and_serve(instance, parameter)?;
 
         let current_api = ApiSummary::from_schema(&served.package.schema.to_value());
@@ -307,8 +307,13 @@ impl ScriptPackages {
     }
 
     /// Creates the package's provider and fetches its schema.
-    async fn instantiate(&self, call: &Call, opened: LoadedPackage) -> Result<PackageInstance, PackageError> {
-        let options = GenericOptions { runtime: self.runtime.clone(), deno: None };
+    async fn instantiate(
+        &self,
+        call: &Call,
+        opened: LoadedPackage,
+        is_embedded: bool,
+    ) -> Result<PackageInstance, PackageError> {
+        let options = GenericOptions { runtime: self.runtime.clone().with_embedded_scripts(is_embedded), deno: None };
         let provider = provider(&opened.package, options).map_err(|error| generation_error(&opened.package, &error))?;
         let provider = self.layers.around(with_reencoding(provider), &opened.package.name);
 

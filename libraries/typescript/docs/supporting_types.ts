@@ -15,9 +15,12 @@ export type {
   PlanResult,
   ReceivedUpdateCall,
   RefreshResult,
+  SelectedUpdateCall,
   Stored,
+  UnchangedUpdateCall,
   WriteResult,
 } from "../src/define/resource_types.ts";
+export type { WriteOnlyOptions } from "../src/define/resource.ts";
 export type { Condition } from "../src/call/wait.ts";
 export type { PlainObject } from "../src/values/values.ts";
 export type {

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { markOpaqueValibot, markOpaqueZod } from "./schema/hidden_marks.ts";
 import {
   copyExtensions,
   copySensitiveMarks,
@@ -171,7 +172,8 @@ export interface JsonSchemaKeywords {
   multipleOf?: number;
   /**
    * Marks the value as sensitive in Terraform, and as secret in Pulumi. With a
-   * transform, the value is secret before and after it.
+   * transform, the value is secret before and after it. A sensitive output keeps
+   * its stored value if `read` or `update` omits it, but not if it is `null`.
    */
   "x-sensitive"?: boolean;
   /**
@@ -228,7 +230,8 @@ export interface JsonSchemaKeywords {
    * value.
    *
    * If `read` cannot find the object just after a write, denobridge retries for
-   * three seconds. It then stores null with a warning.
+   * three seconds. It then stores null with a warning. A `RestResource` first
+   * tries the response to its create, which also fills an `x-unreadable` prop.
    */
   "x-computed"?: boolean;
   /**
@@ -322,6 +325,8 @@ const LENIENT_EXPORT_OPTIONS = {
   fallback: { default: ({ base }: { base?: JsonObject }) => base ?? {} },
   errorMode: "ignore",
   overrideAction: addValibotMetadata,
+  overrideSchema: ({ valibotSchema, jsonSchema }: ValibotSchemaNode): void =>
+    markOpaqueValibot(valibotSchema, jsonSchema),
 };
 
 /**
@@ -368,6 +373,12 @@ interface ExportableSchema {
 /** A step of a Valibot pipe, and the keywords that were exported so far. */
 interface ValibotNode {
   valibotAction: { kind?: string; type?: string; metadata?: unknown };
+  jsonSchema: JsonObject;
+}
+
+/** A part of a Valibot schema, and its export. */
+interface ValibotSchemaNode {
+  valibotSchema: unknown;
   jsonSchema: JsonObject;
 }
 
@@ -524,6 +535,7 @@ function completeZodNode(
   for (const [name, value] of getImpliedKeywords(node.zodSchema, direction)) {
     keywords[name] ??= value;
   }
+  markOpaqueZod(node.zodSchema, keywords);
 
   // Zod drops functions from the export, so replace each one with a name.
   if ("x-equality" in keywords) {

@@ -1,7 +1,11 @@
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { Child } from "./child.ts";
+import { fakeApi } from "./fake_api.ts";
 
 const CAUGHT = "./scripts/caught_denials.ts";
+
+/** Without this flag, the process would stop after its first refusal. */
+const OPTIONAL = "--deny-run=true,/bin/sh";
 
 /** Returns a call's error as JSON, and the refusals that precede the response. */
 async function call(child: Child, method: string, name?: string) {
@@ -20,7 +24,7 @@ async function call(child: Child, method: string, name?: string) {
 
 Deno.test("recovers the denials that Node's modules hide", async () => {
   const flags = ["--no-prompt", "--allow-env", "--allow-run=false"];
-  await using child = new Child("./scripts/denied.ts", ...flags);
+  await using child = new Child("./scripts/denied.ts", OPTIONAL, ...flags);
   const errorOf = async (name: string) =>
     (await call(child, "read", name)).error;
 
@@ -37,7 +41,7 @@ Deno.test("recovers the denials that Node's modules hide", async () => {
 
 Deno.test("reports a caught refusal once for each call", async () => {
   const flags = ["--allow-env", "--allow-read", "--allow-run=false"];
-  await using child = new Child(CAUGHT, "--no-prompt", ...flags);
+  await using child = new Child(CAUGHT, "--no-prompt", OPTIONAL, ...flags);
 
   const formsByProgram = {
     "true": [
@@ -79,5 +83,25 @@ Deno.test("a failed configure names a command that is not granted", async () => 
 
     match(error, /No credentials/);
     equal(error.includes("run=true"), flag === "--allow-env", flag);
+  }
+});
+
+Deno.test("an ungranted command ends the process's requests and calls", async () => {
+  for (const [flag, requests] of [["--allow-env", 2], [OPTIONAL, 8]] as const) {
+    await using server = fakeApi(() => 204);
+    const flags = ["--no-prompt", "--allow-net=127.0.0.1", flag];
+    await using child = new Child("./scripts/fallback.ts", ...flags);
+
+    const read = async (): Promise<string> => {
+      await child.send("read", { props: { url: server.url } });
+
+      let message = await child.next();
+      while (message.method) message = await child.next();
+      return JSON.stringify(message);
+    };
+
+    await read();
+    equal((await read()).includes("command-denied"), flag !== OPTIONAL);
+    equal(server.requests.length, requests);
   }
 });

@@ -1,9 +1,12 @@
 // A key that the schema library drops fails a resource's plan, or else gets a warning.
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, rejects } from "node:assert/strict";
 import { toStandardJsonSchema } from "@valibot/to-json-schema";
 import { z } from "@zod/zod";
 import * as v from "valibot";
 import {
+  action,
+  dataSource,
+  ephemeralResource,
   resource,
   type Schema,
   ZodActionProvider,
@@ -56,9 +59,7 @@ Deno.test("a key that arrives or is renamed is quiet", async () => {
   deepEqual(await plan(z.object({ a: renamed }), { a: { prototype: "" } }), []);
 });
 
-Deno.test("every other kind of script warns too", async () => {
-  await using server = sequence({ id: "1" });
-  const api = defineApi(() => ({ baseUrl: server.url }));
+Deno.test("every other script class warns too", async () => {
   const props = z.object({ id: z.string(), tags: Tags });
 
   const open = () => ({ result: {} });
@@ -66,12 +67,35 @@ Deno.test("every other kind of script warns too", async () => {
     ["read", new ZodDatasourceProvider(props, Empty, { read: () => ({}) })],
     ["open", new ZodEphemeralResourceProvider(props, Empty, Empty, { open })],
     ["invoke", new ZodActionProvider(props, { invoke() {} })],
-    ["read", new RestDataSource(api, { path: "/{id}", props, result: Empty })],
   ] as const;
 
   for (const [method, provider] of calls) {
     const response = await call(provider, method, { props: { id: "1", tags } });
     deepEqual(getPaths(response), [["props", "tags"]]);
+  }
+});
+
+Deno.test("every other kind of component refuses a dropped key", async () => {
+  await using server = sequence({ id: "1" });
+  const api = defineApi(() => ({ baseUrl: server.url }));
+  const props = z.object({ id: z.string() });
+
+  const respond = () => ({ result: {} });
+  const calls = [
+    ["read", dataSource(props, Empty).methods({ read: respond })],
+    ["open", ephemeralResource(props, Empty).methods({ open: respond })],
+    ["invoke", action(props).methods({ invoke() {} })],
+    ["read", new RestDataSource(api, { path: "/{id}", props, result: Empty })],
+  ] as const;
+
+  for (const [method, provider] of calls) {
+    await call(provider, method, { props: { id: "1" } });
+
+    const misspelled = { props: { id: "1", fitler: "a" } };
+    await rejects(
+      call(provider, method, misspelled),
+      /"fitler" would be ignored/,
+    );
   }
 });
 

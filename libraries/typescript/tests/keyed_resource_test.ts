@@ -305,7 +305,8 @@ Deno.test("related keys share a lock, and others do not", async () => {
   equal(await overlap(["{a}/{b}", "ot"], ["{a}/{b}/{c}", "otu"]), false);
   equal(await overlap(["{a}/{b}", "ug"], ["{a}/{b}", "vg"]), false);
   equal(await overlap(["{a}", "G"], ["{a}/{b}", "gu"]), false);
-  equal(await overlap(["{a}/{b}/{c}", "zna"], ["{a}/{b}/{c}", "zma"]), true);
+  equal(await overlap(["{a}/{b}/{c}", "zna"], ["{a}/{b}/{c}", "zmb"]), false);
+  equal(await overlap(["{a}/{b}/{c}", "zna"], ["{a}/{b}/{c}", "ymb"]), true);
 });
 
 Deno.test("a key that parsing changes is refused, and a default is not", async () => {

@@ -90,3 +90,28 @@ Deno.test("a narrowed ArkType keeps its type", () => {
     type: "string",
   });
 });
+
+Deno.test("a mark inside an opaque type hides the whole value", () => {
+  const secret = z.string().meta(MARK);
+  const marked = v.pipe(v.string(), v.metadata(MARK));
+
+  const schemas: [Schema, boolean][] = [
+    [z.object({ value: z.map(z.string(), secret) }), true],
+    [z.object({ value: z.map(secret, z.string()) }), true],
+    [z.object({ value: z.set(login).optional() }), true],
+    [z.object({ value: z.set(z.string()) }), false],
+    [
+      toStandardJsonSchema(v.object({ value: v.map(v.string(), marked) })),
+      true,
+    ],
+    [toStandardJsonSchema(v.object({ value: v.set(v.string()) })), false],
+  ];
+  for (const [index, [schema, isSensitive]] of schemas.entries()) {
+    for (const direction of ["input", "output"] as const) {
+      const value = SchemaCursor.of(toJsonSchema(schema, direction)).child(
+        "value",
+      );
+      equal(value.isSensitive, isSensitive, `${index} ${direction}`);
+    }
+  }
+});

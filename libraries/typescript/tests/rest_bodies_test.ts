@@ -2,7 +2,13 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
-import { sequence, thing, untilWritten, WHOLE } from "./rest_support.ts";
+import {
+  PARTIAL,
+  sequence,
+  thing,
+  untilWritten,
+  WHOLE,
+} from "./rest_support.ts";
 
 const anyMap = z.record(z.string(), z.unknown());
 
@@ -33,7 +39,7 @@ Deno.test("a removed prop returns to the default of a fixes file", async () => {
   const keywords = { admin: { default: false }, "spec.size": { default: 1 } };
   const stored = { admin: true, spec: { size: 5 } };
 
-  for (const update of ["PATCH", { mergePatch: true }, { merge: true }]) {
+  for (const update of [PARTIAL, { mergePatch: true }, { merge: true }]) {
     const definition = { props, update, fixes: { keywords } };
     deepEqual(await updateJson(definition, stored, { spec: {} }), {
       admin: false,
@@ -51,17 +57,20 @@ Deno.test("each kind of update removes keys and nested fields", async () => {
   const planned = { env: { A: "1" }, spec: { a: "1" } };
 
   const cases: [Json, string][] = [
-    ["PATCH", '{"env":{"A":"1"},"spec":{"a":"1","b":null}}'],
+    [PARTIAL, '{"env":{"A":"1"},"spec":{"a":"1","b":null}}'],
     [WHOLE, '{"env":{"A":"1"},"spec":{"a":"1"}}'],
     [{ merge: true }, '{"env":{"A":"1"},"spec":{"a":"1"}}'],
     [
       { mergePatch: true },
       '{"env":{"A":"1","B":null},"spec":{"a":"1","b":null}}',
     ],
-    [{ encoding: "form" }, 'env={"A":"1"}&spec={"a":"1","b":null}'],
-    [{ encoding: "form-brackets" }, "env[A]=1&env[B]=&spec[a]=1&spec[b]="],
+    [{ ...PARTIAL, encoding: "form" }, 'env={"A":"1"}&spec={"a":"1","b":null}'],
     [
-      { encoding: "form-brackets", mergePatch: false },
+      { ...PARTIAL, encoding: "form-brackets" },
+      "env[A]=1&env[B]=&spec[a]=1&spec[b]=",
+    ],
+    [
+      { ...PARTIAL, encoding: "form-brackets", mergePatch: false },
       "env[A]=1&spec[a]=1&spec[b]=",
     ],
   ];

@@ -3,7 +3,7 @@ import { deepEqual, equal, rejects } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
 import { fakeApi } from "./fake_api.ts";
-import { sequence, summaries, thing } from "./rest_support.ts";
+import { PARTIAL, sequence, summaries, thing } from "./rest_support.ts";
 
 const UNREADABLE = "The new object cannot be read";
 const object = { id: 1, name: "a" };
@@ -55,7 +55,7 @@ Deno.test("an update still needs its read", async () => {
 });
 
 Deno.test("the response takes the place of a failed read", async () => {
-  for (const update of [undefined, { method: "PUT", merge: true }]) {
+  for (const update of [PARTIAL, { method: "PUT", merge: true }]) {
     await using server = publicByDefault();
     const created = await thing(server, { props, update }).create(PRIVATE);
 

@@ -3,6 +3,7 @@ import { deepEqual, doesNotMatch, match, rejects } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
 import {
+  PARTIAL,
   sequence,
   summaries,
   thing,
@@ -21,7 +22,7 @@ Deno.test("a prop that cannot be unset is omitted with a warning", async () => {
   const stored = { password: "p", login: { user: "u", password: "q" } };
   const planned = { login: { user: "u" } };
 
-  const steps = ["PATCH", WHOLE, { mergePatch: true }, { merge: true }];
+  const steps = [PARTIAL, WHOLE, { mergePatch: true }, { merge: true }];
   for (const step of steps) {
     await using server = sequence({ password: "****", ...planned });
     const { update } = thing(server, { props, update: step });
@@ -50,8 +51,8 @@ Deno.test("a map key that survives a PATCH suggests mergePatch", async () => {
     return diagnostics[0].detail;
   };
 
-  match(await getWarning("PATCH", { a: "1" }), /hint: .*mergePatch/);
-  await rejects(getWarning("PATCH", { a: "3", b: "2" }), /ignored a change/);
+  match(await getWarning(PARTIAL, { a: "1" }), /hint: .*mergePatch/);
+  await rejects(getWarning(PARTIAL, { a: "3", b: "2" }), /ignored a change/);
   doesNotMatch(
     await getWarning({ mergePatch: true }, { a: "1" }),
     /mergePatch/,
@@ -131,7 +132,7 @@ Deno.test("an omitted x-reset prop is left to the server", async () => {
   const fixes = { keywords: { "spec.tags": { "x-reset": [] } } };
   const stored = { spec: { tags: ["a"] } };
 
-  for (const [step, sent] of [["PATCH", { spec: {} }], [WHOLE, stored]]) {
+  for (const [step, sent] of [[PARTIAL, { spec: {} }], [WHOLE, stored]]) {
     await using server = sequence(stored);
     const { update } = thing(server, { props, fixes, update: step });
 

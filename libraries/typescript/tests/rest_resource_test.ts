@@ -9,7 +9,7 @@ import {
 } from "../rest.ts";
 import { call, resource } from "../testing.ts";
 import { type FakeApi, fakeApi } from "./fake_api.ts";
-import { WHOLE } from "./rest_support.ts";
+import { PARTIAL, WHOLE } from "./rest_support.ts";
 
 function apiOf({ url }: FakeApi, options?: Partial<RestOptions>): Api {
   return defineApi(() => ({
@@ -40,6 +40,7 @@ Deno.test("paths, names and removed values map to requests", async () => {
   await using server = store();
   const provider = new RestResource(apiOf(server), {
     path: "/zones/{zone}/rules/{id}",
+    update: PARTIAL,
     fields: { url: "config.url", keep: { write: false } },
     props: z.object({
       zone: z.string(),
@@ -437,4 +438,24 @@ Deno.test("a merge matches each list element at most once", async () => {
     JSON.parse(server.requests.at(-2)!.text).ports,
     [wanted[0], ports[1], wanted[2]],
   );
+});
+
+Deno.test("a sensitive placeholder is an error of the schema only", async () => {
+  await using server = store({ "/keys/k": { value: "k" } });
+
+  for (const isSensitive of [true, false]) {
+    const provider = new RestResource(apiOf(server), {
+      path: "/keys/{value}",
+      props: z.object({
+        value: z.string().meta({ "x-sensitive": isSensitive }),
+      }),
+      update: false,
+    });
+
+    const schema = JSON.stringify(await call(provider, "schema", {}));
+    equal(schema.includes("The ID contains `value`"), isSensitive);
+
+    const props = { value: "k" };
+    deepEqual((await call(provider, "read", { id: "k", props })).props, props);
+  }
 });

@@ -7,6 +7,9 @@ import { type FakeApi, fakeApi } from "./fake_api.ts";
 /** An update that sends the props as the whole object. */
 export const WHOLE = { method: "PUT", merge: false };
 
+/** An update of a server that keeps the omitted fields. */
+export const PARTIAL = { partial: true };
+
 /** Defines the resource, and returns shortcuts for its protocol methods. */
 export function thing(
   server: FakeApi,
@@ -24,6 +27,7 @@ export function thing(
   const provider = new RestResource(api, {
     path: "/things/{id}",
     props: z.object({ name: z.string() }),
+    update: PARTIAL,
     ...definition,
   });
   const send = (method: string, params: Json, options?: Json): Promise<Json> =>

@@ -1,5 +1,5 @@
 // The flag that tells `update` to apply the write-only props.
-import { deepEqual, rejects } from "node:assert/strict";
+import { deepEqual, match, rejects } from "node:assert/strict";
 import { z } from "@zod/zod";
 import { resource, ZodResourceProvider } from "../mod.ts";
 import * as testing from "../testing.ts";
@@ -16,9 +16,9 @@ const EDITS = [
   { name: "c", writeOnly: { password: "second" } },
 ];
 
-Deno.test("a function receives writeOnlyChanged and the values", async () => {
+Deno.test("without omitting, every update receives the values", async () => {
   const calls: [boolean, string][] = [];
-  const user = resource(Props).methods({
+  const user = resource(Props).options({ omitUnchanged: false }).methods({
     create() {},
     update({ props, writeOnlyChanged }) {
       calls.push([writeOnlyChanged, props.writeOnly.password]);
@@ -29,6 +29,48 @@ Deno.test("a function receives writeOnlyChanged and the values", async () => {
   for (const props of EDITS) await object.apply(props);
 
   deepEqual(calls, [[false, "first"], [true, "second"]]);
+});
+
+Deno.test("omitUnchanged passes only changed values", async () => {
+  const passwords: unknown[] = [];
+  const user = resource(Props).options({ omitUnchanged: true }).methods({
+    create() {},
+    update({ props, writeOnlyChanged }) {
+      // @ts-expect-error: Only `writeOnlyChanged` shows that the values are present.
+      passwords.push(props.writeOnly satisfies object);
+      if (writeOnlyChanged) passwords.push(props.name);
+    },
+  });
+
+  await using object = testing.resource(user);
+  for (const props of EDITS) await object.apply(props);
+
+  deepEqual(passwords, [undefined, { password: "second" }, "c"]);
+});
+
+Deno.test("a missing omitUnchanged stops only an editable script's update", async () => {
+  let updates = 0;
+  const user = resource(Props).methods({
+    create() {},
+    update: () => void updates++,
+  });
+  const update = (fields: object) =>
+    testing.call(user, "update", {
+      id: "1",
+      currentProps: { name: "a" },
+      nextProps: { name: "b" },
+      nextWriteOnlyProps: { password: "first" },
+      writeOnlyChanged: false,
+      ...fields,
+    });
+
+  await rejects(update({}), /Missing option `omitUnchanged`/);
+  deepEqual(updates, 0);
+
+  deepEqual((await update({ writeOnlyChanged: true })).diagnostics, undefined);
+  const { diagnostics } = await update({ uneditable: true });
+  match(JSON.stringify(diagnostics), /"warning".*omitUnchanged/);
+  deepEqual(updates, 2);
 });
 
 Deno.test("a class receives writeOnlyChanged", async () => {
@@ -63,7 +105,7 @@ Deno.test("omitted write-only props get their defaults", async () => {
   const writeOnly = z.object({ password: z.string().default("initial") });
   const schema = z.object({ name: z.string().min(2), writeOnly });
   const passwords: string[] = [];
-  const user = resource(schema).methods({
+  const user = resource(schema).options({ omitUnchanged: false }).methods({
     create: ({ props }) => void passwords.push(props.writeOnly.password),
     update: ({ props }) => void passwords.push(props.writeOnly.password),
   });

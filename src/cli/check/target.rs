@@ -38,7 +38,7 @@ pub(super) async fn load(
     let root = if is_script && let Some(root) = find_package_root(path) { root } else { path.clone() };
 
     let mut package = open(&root, LoadOptions::default(), settings, permissions).await?;
-    denobridge_script_provider::package::check_spelling(&package)?;
+    denobridge_script_provider::package::check_declarations(&package)?;
 
     // The run finds out which permissions to request, so the manifest must not restrict it.
     if arguments.list_permissions {

@@ -28,7 +28,7 @@ const TEMPLATES: [(&str, &str); 9] = [
     ("examples/pulumi/Pulumi.yaml", include_str!("starters/package/Pulumi.yaml.txt")),
 ];
 const NEXT_STEPS: &str = include_str!("starters/package/steps.txt");
-const REST_TEMPLATES: [(&str, &str); 10] = [
+const REST_TEMPLATES: [(&str, &str); 11] = [
     (
         "README.md",
         concat!(
@@ -43,6 +43,7 @@ const REST_TEMPLATES: [(&str, &str); 10] = [
     ("_api.ts", include_str!("starters/rest/api.ts.txt")),
     ("_mock.ts", include_str!("starters/rest/mock.ts.txt")),
     ("project.ts", include_str!("starters/rest/project.ts.txt")),
+    ("project.fixes.json", "{}\n"),
     ("project_test.ts", include_str!("starters/rest/project_test.ts.txt")),
     ("examples/terraform/main.tf", include_str!("starters/rest/main.tf.txt")),
     ("examples/pulumi/Pulumi.yaml", include_str!("starters/rest/Pulumi.yaml.txt")),

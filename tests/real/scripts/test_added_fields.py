@@ -6,7 +6,7 @@ from scripts.file_package import install, load, printed, save
 from scripts.host import Instance
 
 USER = """\
-export default resource(z.object({ name: z.string(), FIELDS })).methods({
+export default resource(z.object({ name: z.string(), FIELDS })).options({ omitUnchanged: false }).methods({
   create({ props }) {
     save(props.name, { password: props.writeOnly?.password ?? props.password ?? null });
     return { id: props.name };

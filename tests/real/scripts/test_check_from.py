@@ -24,6 +24,7 @@ export default new RestResource(defineApi(() => ({ baseUrl: "%s", lag: 0, verify
   path: "/things/theirs",
   create: "PUT",
   overwrite: true,
+  update: { partial: true },
   props: z.object({ name: z.string(), %s }).meta({ examples: [{ name: "check" }] }),
 });
 """
@@ -34,6 +35,7 @@ import { z } from "zod";
 
 export default new RestResource(defineApi(() => ({ baseUrl: "%s", lag: 0, verifyPath: false })), {
   path: "/things/{id}",
+  update: { partial: true },
   props: z.object({ name: z.string() }).meta({ examples: [{ name: "check" }] }),
 });
 """

@@ -25,6 +25,7 @@ export default new RestResource(api, {
   path: "/things/{id}",
   props: z.object({ name: z.string(), color: z.string() }),
   state: z.object({ born: z.string().meta({ "x-stable": true }) }),
+  update: { partial: true },
   OPTIONS
 });
 """

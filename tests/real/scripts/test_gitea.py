@@ -21,7 +21,7 @@ export default new RestResource(api, {
   path: "/admin/users/{username}",
   read: "/users/{username}",
   create: { body: ({ body }) => ({ ...body, email: `${body.username}@example.org`, must_change_password: false }) },
-  update: { body: ({ body, props }) => ({ ...body, login_name: props.username }) },
+  update: { partial: true, body: ({ body, props }) => ({ ...body, login_name: props.username }) },
   omitUnchanged: true,
   props: z.object({
     username: z.string(),

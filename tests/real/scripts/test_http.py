@@ -144,6 +144,39 @@ def test_write_is_sent_once(session, deno, route):
     assert len(set(read_ports)) < len(read_ports)
 
 
+NODE_WRITE = """
+import { DatasourceProvider } from "@denobridge/script-sdk";
+
+new DatasourceProvider({
+  async read({ url }) {
+    const { request } = await import(`node:${url.split(":")[0]}`);
+    const send = (method, path) => new Promise((resolve) =>
+      request(url + path, { method }, (response) => response.resume().on("close", resolve)).on("error", resolve).end()
+    );
+
+    for (const [method, path] of [["GET", "/warm"], ["GET", "/warm"], ["POST", "/breaks"]]) await send(method, path);
+    return {};
+  },
+});
+"""
+
+
+@pytest.mark.slow_variants("False")
+@pytest.mark.parametrize("uses_tls", [False, True])
+def test_node_client_sends_a_write_once(session, uses_tls):
+    with Workspace(session, []) as workspace:
+        context, certificate = create_certificate(workspace, is_authority=False)
+        workspace.env |= {"NODE_EXTRA_CA_CERTS": str(certificate), "NO_PROXY": "127.0.0.1"}
+        (workspace.directory / "write.ts").write_text(NODE_WRITE)
+
+        with serve(context if uses_tls else None) as server:
+            props = json.dumps({"url": server.url})
+            output = denobridge(workspace, "try", "write.ts", "--kind", "datasource", "--allow=net", "--props", props)
+
+    assert [method for method, _, _ in server.requests] == ["GET", "GET", "POST"], output
+    assert len({port for _, _, port in server.requests}) == 1
+
+
 SELF_SIGNED = """
 import { DatasourceProvider } from "@denobridge/script-sdk";
 import { RestClient } from "@denobridge/script-sdk/rest";
@@ -204,6 +237,7 @@ export default new RestResource(api, {
   state: z.object({ generated: sensitive, codes: z.array(sensitive), env: z.record(z.string(), sensitive) }),
   fields: { generated: "minted", env: { read: "nested", decode: (nested) => nested.data } },
   list: false,
+  update: { partial: true },
   delete: false,
   create: {
     async body({ api, body }) {

@@ -43,7 +43,7 @@ const Props = z.object({
 });
 const put = ({ config, props: { writeOnly, ...props } }) => save(file(config, props.NAME), { ...props, ...writeOnly });
 
-export default resource(Props).options({ OPTIONS }).methods({
+export default resource(Props).options({ omitUnchanged: false, OPTIONS }).methods({
   async create(call) {
     put(call);
     if (exists(".killed")) Deno.exit(1);

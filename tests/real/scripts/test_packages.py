@@ -130,5 +130,8 @@ def test_rest_starter_passes_its_checks(host, session):
     command = [deno, "serve", "--no-config", "--host=127.0.0.1", f"--port={port}", package / "_mock.ts"]
     session.serve(command, lambda: server.call("GET", "/user"))
     host.workspace.env |= {"MY_API_URL": f"http://127.0.0.1:{port}", "MY_API_TOKEN": "example-token"}
-    assert "1 of 1 resources passed" in host.run(denobridge_binary(), "check", package, "--allow-requested", "--yes")
+    check = [denobridge_binary(), "check", package, "--probe", "--fix", "--allow-requested", "--yes"]
+    assert "1 of 1 resources passed" in host.run(*check)
+    fixes = json.loads((package / "project.fixes.json").read_text())
+    assert fixes["options"]["update"] == {"method": "PATCH", "partial": True}
     host.assert_upgrades_from_itself()

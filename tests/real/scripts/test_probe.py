@@ -33,8 +33,10 @@ const props = z.object({
   ],
 });
 """
-DRAFT = 'new RestResource(api, { path: "/things/{id}", props, state: z.object({ token: z.string() }), fixes });'
-SINGLETON = 'new RestResource(api, { path: "/things/theirs", create: "PUT", overwrite: true, props });'
+PARTIAL = "update: { partial: true }"
+STATE = "state: z.object({ token: z.string() })"
+DRAFT = f'new RestResource(api, {{ path: "/things/{{id}}", props, {STATE}, {PARTIAL}, fixes }});'
+SINGLETON = f'new RestResource(api, {{ path: "/things/theirs", create: "PUT", {PARTIAL}, overwrite: true, props }});'
 HAND_WRITTEN = """
 new ZodResourceProvider(props, {
   create: async (props, context) => ({ id: (await api(context).post("/things", props)).id }),
@@ -138,7 +140,9 @@ def test_correct_resource_has_no_findings(api, check, script, quirks):
 )
 def test_stores_proved_fix(api, check, quirk):
     api.quirks = {quirk}
-    assert check("--probe", "--fix")["stored"] == FIXED[quirk] | {"verified": True}
+    script = DRAFT.replace(f"{PARTIAL}, ", "") if quirk == "clears_omitted" else DRAFT
+
+    assert check("--probe", "--fix", script=script)["stored"] == FIXED[quirk] | {"verified": True}
     assert api.things == {}
 
 
@@ -289,6 +293,8 @@ def test_singleton_is_probed_only_when_named(api, check):
 def resource(fields, options="", api="api", examples='{ name: "one" }, { name: "two" }'):
     """Returns a script whose props are a name and `fields`."""
     props = f"z.object({{ name: z.string(), {fields} }}).meta({{ examples: [{examples}] }})"
+    if "update:" not in options:
+        options = f"{PARTIAL}, {options}"
     return f'new RestResource({api}, {{ path: "/things/{{id}}", props: {props}, fixes, {options} }});'
 
 
@@ -675,13 +681,13 @@ def test_learns_what_an_update_does_with_omitted_fields(api, check, erases):
     if erases:
         api.rewrite_update = lambda _, body: {"note": None} | body
     secret = 'z.string().optional().meta({ "x-unreadable": true, "x-sensitive": true })'
-    fields = f"note: z.string().optional(), secret: {secret}"
-    script = resource(fields, 'update: "PUT"', examples='{ name: "one" }, { name: "two", note: "n" }')
+    fields = f'note: z.string().optional().meta({{ examples: ["n"] }}), secret: {secret}'
+    script = resource(fields, 'update: "PATCH"')
 
     assert codes(check(script=script))[-1] == "missing-option"
 
     report = check("--probe", "--fix", script=script)
-    assert report["stored"]["options"] == {"update": {"merge": True} if erases else {"partial": True}}
+    assert report["stored"]["options"] == {"update": {"method": "PATCH", "merge" if erases else "partial": True}}
 
     # No read shows whether the server keeps an omitted secret.
     assert codes(check(script=script)) == ([] if erases else ["missing-option"])
@@ -705,6 +711,12 @@ def test_public_path_does_not_verify_credentials(api, check):
     report = check("--probe", "--fix", script=resource("", api=with_token))
 
     assert (codes(report), report["stored"]) == (["missing-option"], {"verified": False})
+
+
+def test_untestable_patch_merges(api, check):
+    report = check("--probe", "--fix", script=resource("", 'update: "PATCH"'))
+
+    assert report["stored"] == {"verified": True, "options": {"update": {"method": "PATCH", "merge": True}}}
 
 
 def test_untestable_fact_is_not_stored(api, check):

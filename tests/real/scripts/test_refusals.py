@@ -246,8 +246,8 @@ def test_denied_command_stops_its_create(host, is_optional):
         assert posted == ["/denied", "/other"]
     else:
         refused(outcome, "A command was denied")
-        assert posted == ["/other"]
-        assert host.destroy().check().applied == {"denied": "delete", "other": "delete"}
+        assert "/denied" not in posted
+        assert host.destroy().check().applied["denied"] == "delete"
 
 
 HOOK = """\

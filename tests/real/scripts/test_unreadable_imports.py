@@ -47,7 +47,7 @@ export default resource(Props).methods({
 """
 
 SCRIPTS = {
-    "patch": REST.replace("UPDATE", '"PATCH"'),
+    "patch": REST.replace("UPDATE", "{ partial: true }"),
     "put": REST.replace("UPDATE", '{ method: "PUT", merge: false }'),
     "merge": REST.replace("UPDATE", "{ merge: true }"),
     "custom": REST.replace("UPDATE", "({ api, path, props }) => api.patch(path, { note: props.note })"),
@@ -158,7 +158,7 @@ def test_patch_omits_an_unchanged_parent(host, api):
     scripts = {}
     for name, (fields, option) in NESTED.items():
         props = PROPS.replace("FIELD", fields.replace("PASSWORD", FIELDS["secret"]))
-        scripts[name] = props + REST.replace("URL", api.url).replace("update: UPDATE", option)
+        scripts[name] = props + REST.replace("URL", api.url).replace("UPDATE", f"{{ partial: true }}, {option}")
     install(host, scripts, version="1.1.0", permissions={"*": ["net=127.0.0.1"]})
 
     config = {"url": "old", "password": OWN}

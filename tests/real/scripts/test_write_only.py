@@ -101,7 +101,7 @@ const credentials = (props) => Object.fromEntries(
   Object.keys(Props.shape.writeOnly.shape).map((name) => [name, props.writeOnly[name] ?? null]),
 );
 
-export default resource(Props).methods({
+export default resource(Props).options({ omitUnchanged: true }).methods({
   async create({ props, reportId }) {
     const { id } = await send("POST", "", { name: props.name, note: props.note });
     await reportId(id);
@@ -127,7 +127,8 @@ import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
 
 const api = defineApi(() => ({ baseUrl: "URL", lag: 0, concurrentWrites: true, verifyPath: false }));
 
-export default new RestResource(api, { path: "/users/{id}", props: Props, omitUnchanged: true, OPTION });
+const update = { partial: true };
+export default new RestResource(api, { path: "/users/{id}", props: Props, update, omitUnchanged: true, OPTION });
 """
 
 SCRIPTS = {

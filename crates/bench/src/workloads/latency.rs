@@ -20,6 +20,7 @@ import { z } from "npm:zod@4";
 
 export default new RestResource(defineApi(({ url }) => ({ baseUrl: url, verifyPath: "/user" })), {
   path: "/records/{id}",
+  update: { partial: true },
   props: z.object({ name: z.string(), color: z.string() }),
 });
 "#;

@@ -19,6 +19,7 @@ const variables = z.array(z.object({ name: z.string(), value: z.string() }));
 
 export default new RestResource(defineApi(({ url }) => ({ baseUrl: url, verifyPath: false, paging: { style: "link" } })), {
   path: "/groups/{id}",
+  update: { partial: true },
   OPTIONS
 });
 "#;

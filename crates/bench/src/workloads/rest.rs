@@ -15,6 +15,7 @@ import { z } from "npm:zod@4";
 export default new RestResource(defineApi(({ url }) => ({ baseUrl: url, verifyPath: false, paging: { style: "link" } })), {
   path: "/records/{id}",
   read: "collection",
+  update: { partial: true },
   props: z.object({ name: z.string() }),
 });
 "#;

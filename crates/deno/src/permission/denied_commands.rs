@@ -28,8 +28,17 @@ impl DeniedCommands {
         }
     }
 
-    pub(crate) fn take(&self) -> Vec<String> {
-        std::mem::take(&mut self.0.lock())
+    pub(crate) fn messages(&self) -> Vec<String> {
+        self.0.lock().clone()
+    }
+
+    /// Adds the refusals to `receiver`, if there is one.
+    pub(crate) fn copy_to(&self, receiver: Option<&Self>) {
+        let Some(receiver) = receiver else { return };
+
+        for message in self.messages() {
+            receiver.add(message);
+        }
     }
 }
 
@@ -44,8 +53,7 @@ mod tests {
             denied.for_method("create").unwrap().add(message.to_owned());
         }
 
-        assert_eq!(denied.take(), ["git", "sh"]);
-        assert!(denied.take().is_empty());
+        assert_eq!(denied.messages(), ["git", "sh"]);
         assert!(denied.for_method("configure").is_none());
     }
 }

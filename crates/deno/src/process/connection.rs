@@ -47,8 +47,8 @@ pub(super) struct Connection {
     stray: OutputTail,
     /// A partially received response.
     unfinished: Mutex<Option<Box<PartialResponse>>>,
-    /// The commands that were denied outside of a call that can report them, for example during `configure`.
-    denied_commands: DeniedCommands,
+    /// Every command that the process was denied.
+    pub(super) denied_commands: DeniedCommands,
 }
 
 /// The receivers of a call's notifications.
@@ -398,30 +398,14 @@ impl Connection {
         }
     }
 
-    /// Stores a refusal for the call that started the command, or else for the next call that can report it.
+    /// Stores a refusal for the process, and for the call that started the command.
     fn handle_command_denied(&self, params: &Value) {
         let Some(text) = params["message"].as_str() else { return };
 
         let call_id = params.get("requestId").and_then(message::parse_id);
-        let receiver = call_id.and_then(|call_id| self.session.calls().get(call_id)?.denied_commands.clone());
-        receiver.as_ref().unwrap_or(&self.denied_commands).add(self.log.redact(text));
-    }
-
-    /// Passes the refusals that belong to no call on to a call that has ended.
-    pub(super) fn forward_denied_commands(
-        &self,
-        receiver: Option<DeniedCommands>,
-        outcome: &Result<Value, ScriptErrorKind>,
-    ) {
-        let Some(receiver) = receiver else { return };
-
-        // The caller of an optional method discards this error.
-        if matches!(outcome, Err(ScriptErrorKind::Refused { error, .. }) if error.code == message::METHOD_NOT_FOUND) {
-            return;
-        }
-
-        for text in self.denied_commands.take() {
-            receiver.add(text);
+        let caller = call_id.and_then(|call_id| self.session.calls().get(call_id)?.denied_commands.clone());
+        for list in caller.iter().chain([&self.denied_commands]) {
+            list.add(self.log.redact(text));
         }
     }
 

@@ -10,7 +10,7 @@ use denobridge_deno::{CallOptions, ProgressSink, ScriptError};
 use denobridge_framework::Context;
 use serde_json::{Value as Json, json};
 
-use super::denied_commands::DeniedCommand;
+use super::denied_commands::{DeniedCommand, lacks_network};
 use super::diagnostics::{DiagnosticConverter, ScriptMethod, append_note};
 use super::protocol::Request;
 use super::response::{DiagnosticCode, InvalidResponse, Response};
@@ -86,23 +86,29 @@ impl<'c> ScriptCall<'c> {
             self.add_stderr_excerpt(error);
         }
 
-        // The fallback of a write may have reached another account.
-        if matches!(self.method, ScriptMethod::Create | ScriptMethod::Update) {
-            diagnostics.extend(self.parse_denials(self.record.take_denied_commands()).map(|denied| denied.error()));
+        // A write that has returned despite the denial of a parallel call has used the right account, and may have
+        // outputs that no read returns.
+        let has_failed = diagnostics.iter().any(|diagnostic| diagnostic.severity == Severity::Error);
+        let has_written = matches!(self.method, ScriptMethod::Create | ScriptMethod::Update) && !has_failed;
+        let denials =
+            self.parse_denials(if has_written { self.record.denied_commands() } else { self.record.process_denials() });
+
+        if !denials.is_empty() && response.has_diagnostic(DiagnosticCode::CommandDenied) {
+            diagnostics.clear();
         }
-        diagnostics.extend(self.take_denied_commands().filter_map(|denied| denied.first_warning()));
+        diagnostics.extend(denials.iter().map(DeniedCommand::error));
         Ok((response, diagnostics.into_iter().collect()))
     }
 
-    fn take_denied_commands(&self) -> impl Iterator<Item = DeniedCommand<'_>> {
-        let mut messages = self.record.take_denied_commands();
-        let earlier = self.record.take_earlier_denials();
-        messages.extend(Vec::from_iter(earlier.into_iter().filter(|message| !messages.contains(message))));
-        self.parse_denials(messages)
+    fn parse_denials(&self, messages: Vec<String>) -> Vec<DeniedCommand<'_>> {
+        let parse = |message: String| DeniedCommand::new(self.script, self.method, self.redact(&message));
+        messages.into_iter().filter_map(parse).collect()
     }
 
-    fn parse_denials(&self, messages: Vec<String>) -> impl Iterator<Item = DeniedCommand<'_>> {
-        messages.into_iter().filter_map(|message| DeniedCommand::new(self.script, self.method, self.redact(&message)))
+    /// Returns `true` if the process lost its network access before the call ended, unless that denial is the `error`.
+    pub(crate) fn was_disconnected(&self, error: Option<&ScriptError>) -> bool {
+        let is_error = |denied: &DeniedCommand<'_>| error.is_some_and(|error| denied.is_reported_by(error));
+        !self.parse_denials(self.record.process_denials()).iter().all(is_error)
     }
 
     /// Adds the call's recent stderr output to an error, because a failed command explains itself there.
@@ -158,11 +164,19 @@ impl<'c> ScriptCall<'c> {
 
     /// Returns the diagnostic for a failed call.
     pub(crate) fn error_diagnostic(&self, error: &ScriptError) -> Diagnostic {
-        let mut diagnostic = self.script.error_diagnostic(self.method, error);
+        let mut denials = self.parse_denials(self.record.process_denials());
+        denials.retain(|denied| !denied.is_reported_by(error));
+
+        // A grant for the network would not help.
+        let mut diagnostic = if lacks_network(error) && !denials.is_empty() {
+            denials.remove(0).error()
+        } else {
+            self.script.error_diagnostic(self.method, error)
+        };
         self.add_stderr_excerpt(&mut diagnostic);
 
         // A denied command may be the real cause, as in "Could not load credentials from any providers".
-        for denied in self.take_denied_commands().filter(|denied| !denied.is_reported_by(error)) {
+        for denied in denials {
             diagnostic.detail = format!("{}\n\n{}", diagnostic.detail, denied.describe());
         }
         diagnostic

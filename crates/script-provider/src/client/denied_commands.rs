@@ -1,6 +1,7 @@
 //! Reports a command that Deno refused to start, even if the script caught the error.
 //!
-//! A cloud SDK catches the refusal of its credential helper, and continues with other credentials.
+//! A cloud SDK catches the refusal of its credential helper, and continues with other credentials. The script library
+//! therefore takes the process off the network, and refuses later calls.
 
 use denobridge_core::Diagnostic;
 use denobridge_core::hinted::HintLine;
@@ -10,10 +11,10 @@ use denobridge_deno::{ScriptError, ScriptErrorKind};
 
 use super::Script;
 use super::diagnostics::ScriptMethod;
+use super::script::SHARED_PROCESS_NOTE;
 
 const SUMMARY: &str = "A command was denied";
-const CONSEQUENCE: &str = "The script or one of its libraries caught the error, and may have used a fallback, such as \
-                           other credentials.";
+const CONSEQUENCE: &str = "Its process then lost network access, because a library may fall back to other credentials.";
 
 /// A refusal that the user has not asked for.
 pub(super) struct DeniedCommand<'s> {
@@ -37,8 +38,12 @@ impl<'s> DeniedCommand<'s> {
             },
         });
 
-        let deny_list_advice = error.as_ref().and_then(|error| error.deny_list_advice(&script.spec.permissions));
-        deny_list_advice.is_none().then_some(Self { script, message, error })
+        let permissions = &script.spec.permissions;
+        let is_optional = match &error {
+            Some(error) => error.deny_list_advice(permissions).is_some(),
+            None => permissions.deny.iter().any(|entry| entry == "run" || entry == "all"),
+        };
+        (!is_optional).then_some(Self { script, message, error })
     }
 
     /// Returns `true` if the call's own error already reports this refusal.
@@ -53,20 +58,18 @@ impl<'s> DeniedCommand<'s> {
         Diagnostic::error(SUMMARY, self.describe())
     }
 
-    /// Returns the warning, unless the provider has already shown it for this script.
-    pub(super) fn first_warning(&self) -> Option<Diagnostic> {
-        let key = (self.script.spec.script.clone(), self.message.clone());
-        let is_first = self.script.runner.reported_denials.lock().insert(key);
-        is_first.then(|| Diagnostic::warning(SUMMARY, self.describe()))
-    }
-
     /// Explains the refusal and its fix.
     pub(super) fn describe(&self) -> String {
         let script = redact_urls(&self.script.spec.script);
+        let mut consequence = CONSEQUENCE.to_owned();
+        if self.script.runner.is_shared(&self.script.spec) {
+            consequence = format!("{consequence} {SHARED_PROCESS_NOTE}");
+        }
+
         let Some((error, denied)) = self.error.as_ref().zip(self.permission()) else {
             let reason = self.message.trim_end_matches('.');
             let hint = HintLine(ScriptError::LOADER_VARIABLE_HINT);
-            return format!("Script {script} could not run a command: {reason}. {CONSEQUENCE}\n\n{hint}");
+            return format!("Script {script} could not run a command: {reason}. {consequence}\n\n{hint}");
         };
 
         let entry = denied.allow_entry();
@@ -81,7 +84,7 @@ impl<'s> DeniedCommand<'s> {
             HintLine(format!("if the script works without the command, add {entry:?} to `permissions.deny`"));
 
         format!(
-            "Script {script} could not run {command} without the permission {entry:?}. {CONSEQUENCE}\n\n{}\n{deny_hint}",
+            "Script {script} could not run {command} without the permission {entry:?}. {consequence}\n\n{}\n{deny_hint}",
             grant_hint.unwrap_or_default()
         )
     }
@@ -89,6 +92,11 @@ impl<'s> DeniedCommand<'s> {
     fn permission(&self) -> Option<&PermissionDenial> {
         missing_permission(self.error.as_ref()?)
     }
+}
+
+/// Returns `true` if Deno refused a connection, as it does with each one after a denied command.
+pub(super) fn lacks_network(error: &ScriptError) -> bool {
+    missing_permission(error).is_some_and(|denied| denied.permission == "net")
 }
 
 fn missing_permission(error: &ScriptError) -> Option<&PermissionDenial> {

@@ -74,6 +74,9 @@ pub(crate) struct CreateRequest {
     /// Whether to send `reportWrite` after the test for an existing object. Only sent if the script declares `find: "adopt"`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reports_write: Option<bool>,
+    /// Set to `true` if the script is embedded or remote, so that its user cannot edit it. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uneditable: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -137,6 +140,9 @@ pub(crate) struct UpdateRequest {
     /// The last `respelledValues` that `create` or `update` returned for the object. Otherwise omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub respelled_values: Option<Json>,
+    /// Set to `true` if the script is embedded or remote, so that its user cannot edit it. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uneditable: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -176,9 +182,15 @@ pub(crate) struct ModifyPlanRequest {
     /// The names of the configured write-only props. Only sent if `origin` is `import`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub write_only_names: Option<Vec<String>>,
+    /// Whether a planned update must apply the write-only props. Omitted if it is `false` and none are configured.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub write_only_changed: Option<bool>,
     /// How the object entered the state. Only recorded for the resources of a package.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
+    /// Set to `true` if the script is embedded or remote, so that its user cannot edit it. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uneditable: Option<bool>,
 }
 
 /// The operation that is planned for an object.

@@ -207,6 +207,8 @@ pub(crate) struct ScriptDiagnostic {
 pub(crate) enum DiagnosticCode {
     /// `create` has found its object, and has written nothing.
     AlreadyExists,
+    /// The script has not run, because its process was denied a command.
+    CommandDenied,
     /// An update may lose an unreadable value of an imported object.
     UnrecordedValue,
 }

@@ -1,6 +1,6 @@
 //! Runs the scripts of a configured provider: the process pool, log forwarding and per-script caches.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::panic::RefUnwindSafe;
 use std::path::Path;
 use std::sync::{Arc, Weak};
@@ -38,6 +38,7 @@ pub struct Runtime {
     host_strips_attributes: Option<bool>,
     adopted_types: Arc<str>,
     host_state: Option<Arc<dyn HostState>>,
+    is_embedded: bool,
 }
 
 #[derive(Default)]
@@ -77,6 +78,12 @@ impl Runtime {
     #[must_use]
     pub fn with_host_state(self, state: Arc<dyn HostState>) -> Self {
         Self { host_state: Some(state), ..self }
+    }
+
+    /// Declares whether the scripts are a copy in an SDK, which its user cannot edit.
+    #[must_use]
+    pub fn with_embedded_scripts(self, is_embedded: bool) -> Self {
+        Self { is_embedded, ..self }
     }
 
     /// Returns the tool whose names and commands a message shows.
@@ -157,11 +164,11 @@ impl Runtime {
             detect_write_only_changes: settings.detect_write_only_changes,
             owner: self.owner.clone(),
             adopted_types: Arc::clone(&self.adopted_types),
+            is_embedded: self.is_embedded,
             ownership,
             leases: LeaseTable::default(),
             imported_modules: ModuleCache::default(),
             without_modify_plan: Mutex::default(),
-            reported_denials: Mutex::default(),
         }
     }
 }
@@ -207,6 +214,8 @@ pub(crate) struct ScriptRunner {
     pub owner: Option<Arc<dyn HintProvider>>,
     /// The resource types whose existing objects to adopt, separated by commas.
     pub adopted_types: Arc<str>,
+    /// Whether the scripts are a copy in an SDK.
+    pub(super) is_embedded: bool,
     /// The owners of the objects that `find` returns.
     pub ownership: Ownership,
     /// The ephemeral resources that are open.
@@ -215,8 +224,6 @@ pub(crate) struct ScriptRunner {
     pub(crate) imported_modules: ModuleCache,
     /// Scripts without `modifyPlan`, and the file version that was checked.
     without_modify_plan: Mutex<HashMap<ScriptSpec, Option<FileVersion>>>,
-    /// The script and the message of each denied command that has caused a warning.
-    pub(super) reported_denials: Mutex<HashSet<(String, String)>>,
 }
 
 impl Drop for ScriptRunner {

@@ -7,6 +7,7 @@ use denobridge_core::Diagnostic;
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::hinted::HintLine;
 use denobridge_core::url::redact_urls;
+use denobridge_deno::command::Location;
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::{ScriptError, ScriptErrorKind, ScriptSpec};
 use denobridge_framework::Context;
@@ -20,7 +21,8 @@ use super::{ResourceType, Scope, ScriptCall, ScriptRunner, attribute};
 /// The variable that lists the imported objects which have no unreadable values besides the configured ones.
 const NO_SECRETS_VARIABLE: &str = "DENOBRIDGE_NO_SECRETS";
 
-const SHARED_PROCESS_NOTE: &str = "The package has `\"process\": \"shared\"`, so another script may be the cause.";
+pub(super) const SHARED_PROCESS_NOTE: &str =
+    "The package has `\"process\": \"shared\"`, so another script may be the cause.";
 
 /// A script that is ready to be called. A generic component builds it from its attributes, and a typed component from
 /// its package.
@@ -53,6 +55,12 @@ impl Script {
     /// Returns `true` if the user has asked to adopt existing objects of the script's type.
     pub(crate) fn adopts(&self) -> bool {
         self.resource_type.as_ref().is_some_and(|resource_type| resource_type.is_listed_in(&self.runner.adopted_types))
+    }
+
+    /// Returns the `uneditable` field of a request.
+    pub(crate) fn uneditable(&self) -> Option<bool> {
+        let is_remote = Location::parse(&self.spec.script, "".as_ref()).is_ok_and(|script| script.file().is_none());
+        (self.runner.is_embedded || is_remote).then_some(true)
     }
 
     /// Returns `true` if [`NO_SECRETS_VARIABLE`] lists the object, as `TYPE` or `TYPE@ID`.

@@ -56,7 +56,8 @@ pub struct Diagnostic {
     /// The path of the affected value: an attribute such as `props`, followed by field names and array indexes.
     #[schemars(rename = "propPath")]
     pub prop_path: Option<Vec<Step>>,
-    /// Identifies a diagnostic that denobridge explains further: `already-exists` or `unrecorded-value`.
+    /// Identifies a diagnostic that denobridge explains further: `already-exists`, `command-denied` or
+    /// `unrecorded-value`.
     pub code: Option<String>,
 }
 
@@ -185,6 +186,8 @@ pub struct Created {
     pub state: Option<Value>,
     /// The object's sensitive outputs.
     pub sensitive_state: Option<Value>,
+    /// The values that the server chose for omitted props. Only the resources of a package store them.
+    pub props: Option<Value>,
     /// Digests of the values that the server has respelled. The host stores them for the next `update`.
     pub respelled_values: Option<Value>,
     /// Errors and warnings.
@@ -218,6 +221,8 @@ pub struct Updated {
     pub state: Option<Value>,
     /// The new sensitive state.
     pub sensitive_state: Option<Value>,
+    /// The values that the server chose for omitted props. Only the resources of a package store them.
+    pub props: Option<Value>,
     /// Digests of the values that the server has respelled. The host stores them for the next `update`.
     pub respelled_values: Option<Value>,
     /// Errors and warnings.

@@ -12,7 +12,7 @@ use denobridge_deno::object_id::{CreateObserver, ReportedId};
 use denobridge_framework::erased::{Create, Delete, Update};
 use denobridge_framework::{Context, Outcome, PrivateData, PrivateDataError};
 
-use super::object::{self, STATE_ATTRIBUTES, WRITE_ONLY_VERSION, props_json, write_only_json};
+use super::object::{self, CHOSEN_PROPS, STATE_ATTRIBUTES, WRITE_ONLY_VERSION, props_json, write_only_json};
 use super::write_only::{self, ChangeStatus};
 use super::{PRIVATE, partial_create, recovery, write_only_plan};
 use crate::client::diagnostics::append_note;
@@ -52,10 +52,15 @@ pub(super) async fn create(
     }
 
     let reported = observer.map(ReportedId::observed_by).unwrap_or_default();
-    let is_uncertain;
+    let (is_uncertain, is_cut_off);
     let trial = (lifecycle.finds == Finds::ToAdopt && script.runner.ownership.lacks_host()).then_some(true);
-    let request =
-        CreateRequest { props: props_json(&planned), write_only_props: write_only_json(&config), trial, reports_write };
+    let request = CreateRequest {
+        props: props_json(&planned),
+        write_only_props: write_only_json(&config),
+        trial,
+        reports_write,
+        uneditable: script.uneditable(),
+    };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config)).with_reported_id(&reported);
 
     // Even a failed call may have created the object. Once there is an ID, errors are collected instead of returned, so
@@ -66,6 +71,8 @@ pub(super) async fn create(
             is_uncertain = !parsed.as_ref().is_ok_and(|(_, diagnostics)| diagnostics.has_errors());
 
             let (response, mut diagnostics) = parsed.unwrap_or_else(|invalid| (Response::default(), invalid.into()));
+            is_cut_off = !response.has_diagnostic(DiagnosticCode::CommandDenied) && call.was_disconnected(None);
+
             let id = resolve_created_id(&call, &response, reported.get(), &mut diagnostics);
             (id, response, diagnostics)
         }
@@ -74,6 +81,7 @@ pub(super) async fn create(
             let id = error.kind.object().filter(|id| !id.is_empty()).map(str::to_owned).or(reported.get());
             let mut diagnostic = call.error_diagnostic(&error);
             is_uncertain = recovery::is_lost(&error) || error.is_uncertain();
+            is_cut_off = !recovery::is_lost(&error) && call.was_disconnected(Some(&error));
 
             match &id {
                 None => recovery::explain_lost_create(script, lifecycle, existing, &error, &mut diagnostic),
@@ -88,6 +96,9 @@ pub(super) async fn create(
     };
     let Some(id) = id else {
         let is_refused = response.has_diagnostic(DiagnosticCode::AlreadyExists);
+        if is_cut_off && !is_refused {
+            diagnostics = partial_create::explain_disconnection(diagnostics);
+        }
         return Ok(Attempt { outcome: Outcome { state: None, diagnostics }, is_refused, is_uncertain });
     };
 
@@ -129,7 +140,15 @@ pub(super) async fn create(
         diagnostics.push(ScriptMethod::Create.error(error.to_string()));
     }
 
-    Ok(Outcome { state: Some(object), diagnostics }.into())
+    Ok(Outcome { state: Some(with_chosen_props(script, &response, object)), diagnostics }.into())
+}
+
+/// Adds the response's `props` for a typed resource. The generic resource has no attribute for them.
+fn with_chosen_props(script: &Script, response: &Response, object: Value) -> Value {
+    match response.get_value("props", &Value::null(Type::Dynamic)) {
+        Ok(props) if script.declared.is_some() && !props.is_null() => object.with_attribute(CHOSEN_PROPS, props),
+        _ => object,
+    }
 }
 
 /// Returns the new object's ID.
@@ -210,6 +229,7 @@ pub(super) async fn call_update(
         unfinished: is_new.then_some(true),
         resumed: (purpose == Purpose::Resume).then_some(true),
         respelled_values: PRIVATE.respelled_values.load(private),
+        uneditable: script.uneditable(),
     };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config).with_prior(&prior));
 
@@ -228,7 +248,7 @@ pub(super) async fn call_update(
     if is_write_only_changed {
         write_only::store_hash(private, attribute(&config, "write_only_props")).map_err(private_data_error)?;
     }
-    Ok(Outcome { state: Some(object), diagnostics })
+    Ok(Outcome { state: Some(with_chosen_props(script, &response, object)), diagnostics })
 }
 
 fn store_respelled_values(response: &Response, private: &mut PrivateData) -> Result<(), Diagnostic> {

@@ -35,6 +35,7 @@ use crate::client::{Script, ScriptMethod, attribute};
 
 pub(crate) use defaults::{needs_update, planned_defaults};
 pub(crate) use extra_fields::ExtraFields;
+pub(crate) use partial_create::{is_missed, is_unseen};
 pub(crate) use plan::PlanResponse;
 pub(crate) use private_data::PRIVATE;
 pub(crate) use write_only::copy_hashes;
@@ -46,7 +47,28 @@ pub(crate) async fn refresh(context: &Context, script: &Script, request: Read<'_
     if ownership.tool() != Tool::Pulumi {
         ownership.forget_finished();
     }
-    read(context, script, request).await
+
+    let Read { state, private } = request;
+    let mut outcome = read(context, script, Read { state: state.clone(), private }).await;
+
+    let is_missing = outcome.state.is_none() && !outcome.diagnostics.has_errors();
+    if is_missing && partial_create::is_unseen(private) && !ownership.lacks_host() {
+        recovery::record_existence(context, script, &state, true);
+        outcome.diagnostics.push(partial_create::mark_missed(private, &state).unwrap_or_else(|error| error));
+        outcome.state = Some(state);
+    }
+    outcome
+}
+
+/// Reads the outputs that a delete lacks. Returns `None` if that fails, which must not block the delete.
+pub(crate) async fn read_before_delete(
+    context: &Context,
+    script: &Script,
+    object: &Value,
+    private: &PrivateData,
+) -> Option<Value> {
+    let request = Read { state: object.clone(), private: &mut private.clone() };
+    defaults::read(context, script, request).await.ok()?.state
 }
 
 pub(crate) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Outcome {

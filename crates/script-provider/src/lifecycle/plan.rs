@@ -90,6 +90,10 @@ pub(crate) async fn plan_with_script(
     writes: PlannedWrites,
     edits: &ScriptEdits,
 ) -> Result<PlanResponse, Diagnostic> {
+    if partial_create::plan_replacement(plan) {
+        return Ok(PlanResponse::default());
+    }
+
     let can_run = !script.runner.is_deno_unknown();
     let mut lifecycle = script.declared.unwrap_or_default();
 
@@ -247,7 +251,7 @@ async fn call_modify_plan(
         return Ok(PlanResponse::default());
     }
 
-    let request = modify_plan_request(plan);
+    let request = modify_plan_request(script, plan);
     let scope = Scope::of(subject(plan)).redacting(plan.config()).with_prior(plan.prior());
     let call = script.call(context, &request, scope);
 
@@ -277,7 +281,7 @@ async fn call_modify_plan(
     Ok(response)
 }
 
-fn modify_plan_request(plan: &PlanEdit) -> ModifyPlanRequest {
+fn modify_plan_request(script: &Script, plan: &PlanEdit) -> ModifyPlanRequest {
     let plan_type = match plan.kind() {
         PlanKind::Create => PlanType::Create,
         PlanKind::Update => PlanType::Update,
@@ -290,7 +294,12 @@ fn modify_plan_request(plan: &PlanEdit) -> ModifyPlanRequest {
         if prior.is_null() { Json::Null } else { props_json(&defaults::with_stored_defaults(prior, &plan.private)) };
 
     let origin = PRIVATE.origin.load(&plan.private);
-    let list_names = || Vec::from_iter(write_only_plan::value_names(attribute(plan.config(), "write_only_props")));
+    let write_only_props = attribute(plan.config(), "write_only_props");
+    let list_names = || Vec::from_iter(write_only_plan::value_names(write_only_props));
+
+    let is_write_only_changed =
+        is_attribute_changed(plan, WRITE_ONLY_VERSION) || partial_create::is_marked(&plan.private);
+    let reports_change = plan.kind() == PlanKind::Update && (is_write_only_changed || !write_only_props.is_null());
 
     ModifyPlanRequest {
         id: object::to_json(prior, "id"),
@@ -301,7 +310,9 @@ fn modify_plan_request(plan: &PlanEdit) -> ModifyPlanRequest {
         current_sensitive_state: object::to_json(prior, "sensitive_state"),
         unknown_paths,
         write_only_names: (origin == Some(Origin::Import)).then(list_names),
+        write_only_changed: reports_change.then_some(is_write_only_changed),
         origin,
+        uneditable: script.uneditable(),
     }
 }
 

@@ -22,6 +22,10 @@ pub(crate) struct PrivateEntries {
     pub imported: Entry<bool>,
     /// Marks an object whose creation failed.
     pub unfinished: Entry<bool>,
+    /// Like `unfinished`, for a script without `update`.
+    pub unseen: Entry<bool>,
+    /// Marks an unfinished or unseen object that a refresh has missed.
+    pub missed: Entry<bool>,
     /// The ID of a planned object. Terraform passes it on to the plan of a replacement.
     pub planned_id: Entry<String>,
     /// The object's current defaults from `modifyPlan`.
@@ -54,6 +58,8 @@ pub(crate) struct PrivateEntries {
     pub omitted_props: Entry<BTreeSet<String>>,
     /// The values that the server or a default function added inside dynamic attributes.
     pub hidden_values: Entry<ExtraFields>,
+    /// The outputs that differ from the prop of the same name, by that name.
+    pub returned_outputs: Entry<BTreeMap<String, ReturnedOutput>>,
     /// Whether the last create or update had each `x-reset` prop in its configuration, by position.
     pub configured_resets: Entry<BTreeMap<String, bool>>,
     /// The positions of the server-chosen props that the last create or update had in its configuration.
@@ -86,6 +92,8 @@ pub(crate) struct PrivateEntries {
 pub(crate) const PRIVATE: PrivateEntries = PrivateEntries {
     imported: Entry::new("imported"),
     unfinished: Entry::new("unfinished"),
+    unseen: Entry::new("unseen"),
+    missed: Entry::new("missed"),
     planned_id: Entry::new("planned_id"),
     applied_defaults: Entry::new("default_props"),
     planned_defaults: Entry::new("planned_default_props"),
@@ -99,6 +107,7 @@ pub(crate) const PRIVATE: PrivateEntries = PrivateEntries {
     origin: Entry::new("origin"),
     omitted_props: Entry::new("left_out_props"),
     hidden_values: Entry::new("hidden_props"),
+    returned_outputs: Entry::new("returned_outputs"),
     configured_resets: Entry::new("configured_resets"),
     configured_computed: Entry::new("configured_computed"),
     planned_resets: Entry::new("planned_resets"),
@@ -125,6 +134,14 @@ pub(crate) struct SaltedHash {
 #[derive(Deserialize, Serialize)]
 pub(crate) struct LegacyHash {
     pub hash: String,
+}
+
+/// An output that its attribute cannot show.
+#[derive(PartialEq, Deserialize, Serialize)]
+pub(crate) struct ReturnedOutput {
+    /// The attribute's value. The record is void once a migration or an earlier release has changed that.
+    pub shown: Json,
+    pub returned: Json,
 }
 
 /// The paths of an object's props, with and without a value.

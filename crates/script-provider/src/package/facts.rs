@@ -19,6 +19,10 @@ pub struct Facts {
     pub warnings: Vec<String>,
     /// A message for each option that differs from a valid one by a letter.
     pub misspellings: Vec<String>,
+    /// Other problems that stop an author's commands, but not the package's users.
+    pub errors: Vec<String>,
+    /// A message with hints for each fact about the server that a call can need, and that the script does not declare.
+    pub missing_facts: Vec<String>,
     /// The format of the ID, such as `{project}/{id}`.
     pub import_id: Option<String>,
     /// Whether a refresh passes `revision` to `read`.
@@ -55,8 +59,6 @@ pub struct RestFacts {
     pub delete_resets: bool,
     /// The paths that may work as `verifyPath`, best first.
     pub verify_candidates: Vec<String>,
-    /// A message with hints for each fact about the server that a call can need, and that the script does not declare.
-    pub missing_facts: Vec<String>,
 }
 
 /// The result of the last `denobridge check --probe --fix`, as the fixes file records it.
@@ -123,11 +125,11 @@ impl Facts {
     }
 }
 
-/// Returns a warning for each fact that a REST resource has not declared, with the scripts that lack it.
+/// Returns a warning for each fact that a resource has not declared, with the scripts that lack it.
 pub fn missing_fact_warnings(package: &ScriptPackage) -> Vec<String> {
     let mut files_by_message = BTreeMap::<_, Vec<_>>::new();
     for script in &package.scripts {
-        for message in Facts::of(&script.description).rest.unwrap_or_default().missing_facts {
+        for message in Facts::of(&script.description).missing_facts {
             files_by_message.entry(message).or_default().push(script.file.as_str());
         }
     }

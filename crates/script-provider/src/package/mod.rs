@@ -48,7 +48,7 @@ pub use error::{ProviderError, SchemaErrorKind};
 pub use location::{ScriptsRequest, is_url};
 pub use process_mode::ProcessMode;
 pub use provider::{component_names, names_of_scripts, provider, type_prefix};
-pub use rules::{check_spelling, is_equal_by_rule, keyword_warnings, resolve_ref, schema_warnings};
+pub use rules::{check_declarations, is_equal_by_rule, keyword_warnings, resolve_ref, schema_warnings};
 pub use schema::has_secret_mark;
 
 /// Returns the deprecation message, which may be empty, or `None` if the item is not deprecated.

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { hasUngrantedCommand } from "../runtime/denied_commands.ts";
 import { type CallContext, interruption } from "../protocol/context.ts";
 import { describeDenial } from "../errors/denials.ts";
 import { DiagnosticsError } from "../errors/diagnostics.ts";
@@ -117,7 +118,7 @@ export async function waitFor<T>(
  * another host of the same cluster may still start.
  */
 function isPermanent(error: unknown): boolean {
-  return error instanceof DiagnosticsError ||
+  return hasUngrantedCommand() || error instanceof DiagnosticsError ||
     error instanceof ConnectionCycleError ||
     error instanceof Deno.errors.NotCapable ||
     (error instanceof Error && describeDenial(error) !== undefined);

@@ -301,7 +301,12 @@ class CheckedResource {
       await this.#rejectNewIssues(issues, nextInput, currentInput);
 
       if (this.#options.refusesLoss) {
-        await rejectDroppedKeys(schema, nextInput, currentInput, context);
+        await rejectDroppedKeys(
+          schema,
+          nextInput,
+          currentInput,
+          context.unknownPaths,
+        );
       }
       await warnAboutDroppedKeys(schema, nextInput, context);
     }

@@ -6,9 +6,14 @@
  */
 
 import type { AnyResource } from "./checked_resource.ts";
-import type { UpdateContext } from "../protocol/context.ts";
+import {
+  type CallContext,
+  rawRequest,
+  type UpdateContext,
+} from "../protocol/context.ts";
 import type { Diagnostic } from "../errors/diagnostics.ts";
 import { takeValue } from "../protocol/wire.ts";
+import { isSameJson, toRecord } from "../values/values.ts";
 
 /** The methods that a resource may omit. */
 export const OPTIONAL_METHODS = ["read", "update", "delete"] as const;
@@ -62,6 +67,23 @@ export async function callUpdate(
     context,
   );
   return takeValue(returned, "state");
+}
+
+/**
+ * Whether `modifyPlan` reviews an update, unless it turns out to be a replacement.
+ * With `alwaysPlan`, it also runs for an unchanged object.
+ */
+export function plansUpdate(
+  { alwaysPlan }: LifecycleOptions,
+  context: CallContext,
+  changes: { requiresUpdate?: boolean } | void,
+): boolean {
+  const request = toRecord(context[rawRequest]);
+  if (request.planType !== "update") return false;
+  if (!alwaysPlan || changes?.requiresUpdate) return true;
+
+  return request.writeOnlyChanged === true ||
+    !isSameJson(request.nextProps, request.currentProps);
 }
 
 /**

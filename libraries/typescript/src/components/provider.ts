@@ -30,8 +30,8 @@ import { type Awaitable, joinSensitive } from "../protocol/wire.ts";
 import "../shared_process.ts";
 
 /**
- * The option of a resource whose plan fails if the script would not receive a
- * new value as it is configured.
+ * The option of a component that fails if the script would not receive a new
+ * value as it is configured.
  *
  * @ignore
  */

@@ -9,10 +9,13 @@ import { closeConnections } from "../connection/connection.ts";
 import { enableLevelPrefixes } from "../runtime/console.ts";
 import type { Caller, CommandHost } from "../protocol/context.ts";
 import { withCreateGrace } from "../runtime/create_grace.ts";
+import type { Diagnostic } from "../errors/diagnostics.ts";
 import { noteUngrantedPrograms } from "../errors/denials.ts";
 import {
   attributeDeniedCommands,
   getUngrantedPrograms,
+  hasUngrantedCommand,
+  HOSTED,
   observeDeniedCommands,
   reportDeniedCommands,
 } from "../runtime/denied_commands.ts";
@@ -47,8 +50,6 @@ import { getChild, type PlainObject } from "../values/values.ts";
 
 /** Set by the testing helpers to disable the stdio server. */
 const TESTING = Symbol.for("denobridge.testing");
-/** Set by the host's preloaded module, which only a script with network access gets. */
-const HOSTED = Symbol.for("denobridge.hosted");
 
 /**
  * Set during schema collection to a callback that receives the provider's
@@ -65,6 +66,14 @@ const METHODS_WITHOUT_DIAGNOSTICS = [
   "schema",
   "validate",
 ];
+
+/** The error of each call after an ungranted command. The host names the command. */
+const DENIED_COMMAND: Diagnostic = {
+  severity: "error",
+  code: "command-denied",
+  summary: "A command was denied",
+  detail: "The script did not run, because its process lacked a permission.",
+};
 
 /** Client libraries often fill the default of ten frames with their own. */
 const STACK_TRACE_LIMIT = 50;
@@ -218,6 +227,13 @@ function createHandler(
     params: unknown,
     incoming: Incoming,
   ): Promise<unknown> => {
+    // A function has no permissions, so it cannot reach any account.
+    const isExempt = method === "call" ||
+      METHODS_WITHOUT_DIAGNOSTICS.includes(method);
+    if (hasUngrantedCommand() && !isExempt) {
+      return { diagnostics: [DENIED_COMMAND] };
+    }
+
     if (options[REFUSES_LOSS] && !options.exactIntegers) {
       const diagnostics = roundingErrors(method, incoming.line);
       if (diagnostics.length > 0) return { diagnostics };
@@ -265,7 +281,7 @@ function createHandler(
     }
 
     const invoke: Invoke = (served, name, fields) =>
-      attributeDeniedCommands(incoming.id, name, async () => {
+      attributeDeniedCommands(incoming.id, async () => {
         const schemas = logStart && await prepareHttpLog(logStart, served);
 
         try {

@@ -15,7 +15,7 @@ import {
   type DatasourceProviderMethods,
 } from "./datasource.ts";
 import { isRecord } from "../values/values.ts";
-import { warnAboutDroppedKeys } from "../schema/dropped_keys.ts";
+import { checkDroppedKeys } from "../schema/dropped_keys.ts";
 import {
   type EphemeralResourceOptions,
   EphemeralResourceProvider,
@@ -176,7 +176,12 @@ export class ZodDatasourceProvider<
     > = {
       async read(input, context) {
         const props = await parseProps(propsSchema, input);
-        await warnAboutDroppedKeys(propsSchema, input, context);
+        await checkDroppedKeys(
+          propsSchema,
+          input,
+          context,
+          options?.[REFUSES_LOSS],
+        );
 
         const returned = await methods.read(props as Infer<TProps>, context);
         const result = await parseReturnedResult(
@@ -223,6 +228,7 @@ export class ZodEphemeralResourceProvider<
       resultSchema,
       privateDataSchema,
       methods as AnyEphemeral,
+      options?.[REFUSES_LOSS],
     );
     const schema = { props: propsSchema, result: resultSchema };
 
@@ -242,7 +248,12 @@ export class ZodActionProvider<TProps extends Schema>
     const checkedMethods: typeof methods = {
       async invoke(input, progress, context) {
         const props = await parseProps(propsSchema, input);
-        await warnAboutDroppedKeys(propsSchema, input, context);
+        await checkDroppedKeys(
+          propsSchema,
+          input,
+          context,
+          options?.[REFUSES_LOSS],
+        );
 
         return await methods.invoke(props as Infer<TProps>, progress, context);
       },
@@ -313,11 +324,12 @@ function createCheckedEphemeral(
   resultSchema: Schema,
   privateDataSchema: Schema,
   methods: AnyEphemeral,
+  refusesLoss: boolean | undefined,
 ): AnyEphemeral {
   const checked: AnyEphemeral = {
     async open(input, context) {
       const props = await parseProps(propsSchema, input);
-      await warnAboutDroppedKeys(propsSchema, input, context);
+      await checkDroppedKeys(propsSchema, input, context, refusesLoss);
 
       const returned = await methods.open(props, context);
       const opened = await withParsedPrivateData(privateDataSchema, returned);

@@ -9,7 +9,7 @@ import {
   COMPONENT_OPTIONS,
   rejectUnknownNames,
 } from "../errors/known_options.ts";
-import type { Provider } from "../components/provider.ts";
+import { type Provider, REFUSES_LOSS } from "../components/provider.ts";
 import { type Infer, type InferInput, isSchema } from "../schema/schema.ts";
 
 /** The options of every kind of component. */
@@ -67,7 +67,7 @@ export function createBuilder<
         throw new TypeError(`The method \`${required}\` is required`);
       }
 
-      return construct(methods, options);
+      return construct(methods, { ...options, [REFUSES_LOSS]: true });
     },
   };
 }

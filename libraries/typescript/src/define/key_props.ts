@@ -8,6 +8,7 @@ import { exportWithFixes, type Fixes } from "../components/fixes.ts";
 import { exportValibotTransforms } from "../json_schema.ts";
 import type { Schema } from "../schema/schema.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
+import { describeSecretInId, isSecretField } from "../schema/secret_id.ts";
 import { getChild } from "../values/values.ts";
 import {
   collectSchemas,
@@ -54,7 +55,11 @@ export function createKeyTemplate(
 
   return new KeyTemplate(id, (name) => {
     if (!isStored(props, name)) reject("id", name, "is not a stored prop");
-    if (isSecret(props, state, name)) reject("id", name, "is a secret");
+    if (isSecretField(props, state, name)) {
+      const advice =
+        "name public props in the option `id`, or remove the option and define `find`";
+      throw new TypeError(describeSecretInId(name, advice));
+    }
     if (hasTransform(propsSchema, name)) {
       reject("id", name, "has a transform that an import cannot undo");
     }
@@ -84,20 +89,6 @@ function reject(option: string, name: string, problem: string): never {
 
 function isStored(props: SchemaCursor, name: string): boolean {
   return name !== "writeOnly" && props.fields.includes(name);
-}
-
-/** Whether a prop is marked, itself or through the output of the same name. */
-function isSecret(
-  props: SchemaCursor,
-  state: SchemaCursor,
-  name: string,
-): boolean {
-  if (state.child("sensitive").fields.includes(name)) return true;
-
-  return [props, state].some((schema) =>
-    schema.fields.includes(name) &&
-    (schema.isSensitive || schema.child(name).isSensitive)
-  );
 }
 
 /** Whether Zod, Valibot or ArkType may change a prop while it parses it. */

@@ -80,15 +80,14 @@ export function toPlainDefinition(
 }
 
 /**
- * Returns the templates of the names that a write locks. A group's whole key is
- * the start of its members' keys, or the end as in `{user}/{group}`.
+ * Returns the templates of the names that a write locks. Any part of a key can
+ * name the owner of a shared list, and so can the key's start.
  */
 function getDefaultLocks({ names }: KeyTemplate): string[] {
   const parts = names.map((name) => `{${name}}`);
-  if (parts.length < 2) return [parts.join("")];
+  const parents = parts.length > 2 ? [parts.slice(0, -1).join("/")] : [];
 
-  const locks = [parts.slice(0, -1).join("/"), parts.join("/")];
-  return parts.length === 2 ? [...locks, parts[1]] : locks;
+  return [...new Set([...parts, ...parents, parts.join("/")])];
 }
 
 /** Calls the methods of a script, with the safeguards around each. */

@@ -62,10 +62,10 @@ export interface KeyedOptions<TId = string, TLock = string> {
    * scripts, whatever its letter case. Set it to the template of `id` if the
    * objects under one parent are independent.
    *
-   * By default, a write locks its whole key, the key without its last part, and
-   * the last part of a key of two. A group's `"{name}"` therefore shares a lock
-   * with its members' `"{group}/{user}"` or `"{user}/{group}"`. Waiting counts
-   * towards `timeouts`. Use this option instead of calling `lock()`.
+   * By default, a write locks each part of its key, the whole key, and the key
+   * without its last part. A group's `"{name}"` therefore shares a lock with its
+   * members' `"{group}/{user}"` or `"{user}/{role}/{group}"`. Use this option
+   * instead of calling `lock()`.
    */
   lock?: TLock;
 }
@@ -94,6 +94,7 @@ export interface KeyedResourceDefinition<
   TCreated = WriteResult<TNewState>,
   TRead = RefreshResult<ReadProps<TProps, TKey>, TNewState>,
   TUpdated = WriteResult<TNewState>,
+  TUpdateCall = ReceivedUpdateCall<TProps, TState>,
 > extends Pick<ResourceDefinition<TProps, TState>, "migrateState"> {
   /** Creates the object, after `read` has reported it as missing. */
   create:
@@ -111,7 +112,7 @@ export interface KeyedResourceDefinition<
   /** Changes the object in place, after `read` has found it. */
   update?:
     & ((
-      call: ReceivedUpdateCall<TProps, TState> & KeyedCall<TKey>,
+      call: TUpdateCall & KeyedCall<TKey>,
     ) => Awaitable<TUpdated>)
     & Exact<TUpdated, WriteResult<TNewState>>;
   /** Deletes the object. Its result is ignored. */

@@ -5,7 +5,7 @@
  */
 
 import { KEY_PROPS } from "../components/describe.ts";
-import { facts, lifecycle, REFUSES_LOSS } from "../components/provider.ts";
+import { facts, lifecycle } from "../components/provider.ts";
 import type { Infer, Schema } from "../schema/schema.ts";
 import {
   type ZodResourceOptions,
@@ -29,12 +29,13 @@ import type {
 } from "./keyed_types.ts";
 import { type AnyDefinition, toClassMethods } from "./resource_methods.ts";
 import type {
-  ReceivedUpdateCall,
   RefreshResult,
   ResourceDefinition,
+  SelectedUpdateCall,
   Stored,
   WriteResult,
 } from "./resource_types.ts";
+import { findMissingFacts, withOmitUnchanged } from "./write_only.ts";
 
 const NAMES: ComponentNames = {
   methods: [
@@ -52,19 +53,43 @@ const NAMES: ComponentNames = {
     "fixes",
     "id",
     "lock",
+    "omitUnchanged",
     "renamedFrom",
     "schema",
     "stateVersion",
   ],
 };
 
+/** The option of a resource that has write-only props and an `update`. */
+export interface WriteOnlyOptions<TOmits = boolean> {
+  /**
+   * Whether `update` receives `props.writeOnly` only if `writeOnlyChanged` is
+   * true. With `false`, every update receives the values of the current run.
+   * Without the option, an update that has unchanged values fails.
+   */
+  omitUnchanged?: TOmits;
+}
+
+type ResourceOptions = ZodResourceOptions & WriteOnlyOptions;
+
 /** A resource that has its schemas, but no methods yet. */
-export interface ResourceBuilder<TProps, TState, TNewState, TProvider> {
+export interface ResourceBuilder<
+  TProps,
+  TState,
+  TNewState,
+  TProvider,
+  TOmits extends boolean = false,
+> {
   /** Sets the options of a resource whose props name its object. */
-  options<const TId extends string, const TLock extends string = "">(
+  options<
+    const TId extends string,
+    const TLock extends string = "",
+    TNewOmits extends boolean = TOmits,
+  >(
     options:
       & ComponentOptions
       & Omit<ZodResourceOptions, "find">
+      & WriteOnlyOptions<TNewOmits>
       & KeyedOptions<
         PropsTemplate<TId, TProps> & TId,
         PropsTemplate<TLock, TProps> & TLock
@@ -74,10 +99,16 @@ export interface ResourceBuilder<TProps, TState, TNewState, TProvider> {
     TProps,
     TState,
     TNewState,
-    TProvider
+    TProvider,
+    TNewOmits
   >;
   /** Sets the resource's options. */
-  options(options: ComponentOptions & Omit<ZodResourceOptions, "find">): this;
+  options<TNewOmits extends boolean = TOmits>(
+    options:
+      & ComponentOptions
+      & Omit<ZodResourceOptions, "find">
+      & WriteOnlyOptions<TNewOmits>,
+  ): ResourceBuilder<TProps, TState, TNewState, TProvider, TNewOmits>;
   /** Completes the resource. Make the result the script's default export. */
   methods<
     TCreated extends WriteResult<TNewState>,
@@ -91,7 +122,7 @@ export interface ResourceBuilder<TProps, TState, TNewState, TProvider> {
       TCreated,
       TRead,
       TUpdated,
-      ReceivedUpdateCall<TProps, TState>
+      SelectedUpdateCall<TProps, TState, TOmits>
     >,
   ): TProvider;
 }
@@ -103,14 +134,23 @@ export interface KeyedResourceBuilder<
   TState,
   TNewState,
   TProvider,
+  TOmits extends boolean = false,
 > {
   /** Sets further options. */
-  options(
+  options<TNewOmits extends boolean = TOmits>(
     options:
       & ComponentOptions
       & Omit<ZodResourceOptions, "find">
+      & WriteOnlyOptions<TNewOmits>
       & Pick<KeyedOptions, "lock">,
-  ): this;
+  ): KeyedResourceBuilder<
+    TKey,
+    TProps,
+    TState,
+    TNewState,
+    TProvider,
+    TNewOmits
+  >;
   /** Completes the resource. Make the result the script's default export. */
   methods<
     TCreated extends WriteResult<TNewState>,
@@ -124,7 +164,8 @@ export interface KeyedResourceBuilder<
       TNewState,
       TCreated,
       TRead,
-      TUpdated
+      TUpdated,
+      SelectedUpdateCall<TProps, TState, TOmits>
     >,
   ): TProvider;
 }
@@ -177,24 +218,36 @@ export function resource<
 
   const construct = (
     definition: AnyDefinition,
-    options: ZodResourceOptions,
+    { omitUnchanged, ...options }: ResourceOptions,
   ): ZodResourceProvider<TProps, TState> => {
-    const methods = toClassMethods(definition, stateSchema !== undefined);
+    const guarded = withOmitUnchanged(definition, propsSchema, {
+      ...options,
+      omitUnchanged,
+    });
+    const methods = toClassMethods(guarded, stateSchema !== undefined);
     const schemas = stateSchema ? [propsSchema, stateSchema] : [propsSchema];
     const args = [...schemas, methods, {
       ...options,
       find: Boolean(definition.find),
-      [REFUSES_LOSS]: true,
     }];
 
     const provider = Reflect.construct(ZodResourceProvider, args);
     provider[facts].timeouts = true;
+    if (!definition.modifyPlan) provider[facts].plansDeletes = false;
+
+    // Only `schema` reads the facts, so other processes export nothing.
+    if (definition.update && omitUnchanged === undefined) {
+      Object.defineProperty(provider[facts], "missingFacts", {
+        enumerable: true,
+        get: () => findMissingFacts(propsSchema),
+      });
+    }
     return provider;
   };
 
   const constructKeyed = (
     definition: AnyKeyedDefinition,
-    { id, lock, ...options }: ZodResourceOptions & KeyedOptions,
+    { id, lock, ...options }: ResourceOptions & KeyedOptions,
   ): ZodResourceProvider<TProps, TState> => {
     const keyOptions = { id, lock, fixes: options.fixes };
     const outputs = stateSchema as Schema | undefined;
@@ -217,7 +270,7 @@ export function resource<
     NAMES,
     (
       definition: never,
-      options: Partial<KeyedOptions> & ZodResourceOptions,
+      options: Partial<KeyedOptions> & ResourceOptions,
     ) => {
       const { id, lock, ...plainOptions } = options;
       if (id !== undefined) {

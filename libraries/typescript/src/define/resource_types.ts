@@ -59,6 +59,20 @@ export interface ReceivedUpdateCall<TProps, TState>
   readonly writeOnlyChanged: boolean;
 }
 
+/** An {@linkcode UpdateCall} with `omitUnchanged`, if the write-only props are unchanged. */
+export interface UnchangedUpdateCall<TProps, TState>
+  extends UpdateCall<Stored<TProps> & { writeOnly?: undefined }, TState> {
+  /** Whether to apply `props.writeOnly`. */
+  readonly writeOnlyChanged: false;
+}
+
+/** The argument of `update`, for a value of the option `omitUnchanged`. */
+export type SelectedUpdateCall<TProps, TState, TOmits> = [TOmits] extends
+  [false] ? ReceivedUpdateCall<TProps, TState>
+  :
+    | ReceivedUpdateCall<TProps, TState> & { readonly writeOnlyChanged: true }
+    | UnchangedUpdateCall<TProps, TState>;
+
 /** The argument of `modifyPlan`. */
 export interface PlanCall<TProps, TState>
   extends PropsCall<TProps | null>, Pick<PlanContext, "unknownPaths"> {

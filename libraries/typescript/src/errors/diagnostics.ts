@@ -24,7 +24,7 @@ export interface Diagnostic {
    *
    * @internal
    */
-  code?: "already-exists" | "unrecorded-value";
+  code?: "already-exists" | "command-denied" | "unrecorded-value";
 }
 
 /** A response with diagnostics, alone or alongside other fields. */

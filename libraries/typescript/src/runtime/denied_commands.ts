@@ -1,12 +1,12 @@
 /**
- * Reports the commands that Deno refuses to start, even if the script catches
- * the error. A cloud SDK does so, and continues with other credentials.
+ * Stops a process after Deno has refused to start a command, even if the script
+ * catches the error. A cloud SDK does so, and continues with other credentials.
  *
  * @module
  */
 
 import { getStackFrames } from "../errors/frames.ts";
-import { importNodeModule } from "./node_module.ts";
+import { getNodeModule, importNodeModule } from "./node_module.ts";
 
 /** Receives Deno's error message, and the request that started the command. */
 type Reporter = (message: string, requestId?: string | number) => void;
@@ -16,8 +16,6 @@ interface Scope {
   requestId?: string | number;
   /** Deno's messages for the commands that it has refused. */
   messages: Set<string>;
-  /** Whether the request is a create or an update that has not ended. */
-  isWriting?: boolean;
 }
 
 /** Node's `AsyncLocalStorage`, which follows a request into its callbacks. */
@@ -25,6 +23,17 @@ interface ScopeStorage {
   run<T>(scope: Scope, work: () => T): T;
   getStore(): Scope | undefined;
 }
+
+/** The part of `node:diagnostics_channel` that observes requests. */
+interface Channels {
+  subscribe(
+    name: string,
+    listener: (message: { request: { destroy(error: Error): void } }) => void,
+  ): void;
+}
+
+/** Set by the host's preloaded module, which only a script with network access gets. */
+export const HOSTED: symbol = Symbol.for("denobridge.hosted");
 
 /** The second form is caused by a variable such as `LD_LIBRARY_PATH`. */
 const RUN_REFUSAL = /^Requires (run access|--allow-\w+ permissions to spawn)/;
@@ -38,6 +47,7 @@ const SETUP_FRAME = /normalizeSpawnArguments .*child_process/;
 const background: Scope = { messages: new Set() };
 let storage: ScopeStorage | undefined;
 let report: Reporter | undefined;
+let isDisconnected = false;
 
 /**
  * Starts to record refusals. `node:child_process` does not use `Deno.Command`,
@@ -61,12 +71,12 @@ export function observeDeniedCommands(): void {
 export function reportDeniedCommands(reporter: Reporter): void {
   report = reporter;
   for (const message of background.messages) reporter(message);
+  if (![...background.messages].every(isOptional)) disconnect();
 }
 
 /** Runs `work`, and attributes its refusals to a request. */
 export async function attributeDeniedCommands<T>(
   requestId: string | number | undefined,
-  method: string,
   work: () => Promise<T>,
 ): Promise<T> {
   if (storage === undefined) {
@@ -76,27 +86,19 @@ export async function attributeDeniedCommands<T>(
     storage ??= new hooks.AsyncLocalStorage();
   }
 
-  const isWriting = method === "create" || method === "update";
-  const scope: Scope = { requestId, messages: new Set(), isWriting };
-  try {
-    return await storage.run(scope, work);
-  } finally {
-    // A timer or a connection of this request may serve later ones.
-    scope.isWriting = false;
-  }
+  return await storage.run({ requestId, messages: new Set() }, work);
 }
 
-/** Whether the current request writes, and may have fallen back to another account. */
-export function hasDeniedWrite(): boolean {
-  const scope = storage?.getStore();
-  return scope?.isWriting === true && ![...scope.messages].every(isOptional);
+/** Whether a command has lacked a grant, so that a client may have fallen back to another account. */
+export function hasUngrantedCommand(): boolean {
+  return isDisconnected;
 }
 
 /** Whether the user's `deny` list has caused a refusal. */
 function isOptional(message: string): boolean {
-  const [, name, command] =
+  // The refusal for a variable such as `LD_LIBRARY_PATH` names no program.
+  const [, name = "run", command] =
     message.match(/^Requires (run|env|read) access(?: to "(.+)")?/) ?? [];
-  if (name === undefined) return false;
 
   const descriptor = { name, command } as Deno.PermissionDescriptor;
   return Deno.permissions.querySync(descriptor).state === "denied";
@@ -127,4 +129,25 @@ function record(message: string): void {
 
   messages.add(message);
   report?.(message, requestId);
+
+  // A test imports the script into its own process, which must keep its network.
+  const isServed = report !== undefined || Object.hasOwn(globalThis, HOSTED);
+  if (isServed && !isOptional(message)) disconnect();
+}
+
+/** Keeps the process from opening connections, and `node:http` from reusing any. */
+function disconnect(): void {
+  if (isDisconnected) return;
+  isDisconnected = true;
+
+  Deno.permissions.revokeSync({ name: "net" });
+
+  const channels = getNodeModule<Channels>("diagnostics_channel");
+  channels?.subscribe(
+    "http.client.request.created",
+    ({ request }) =>
+      request.destroy(
+        new Error("The request was not sent, because a command was denied"),
+      ),
+  );
 }

@@ -1,11 +1,9 @@
 /**
- * Adds a script's own `fetch` requests to the HTTP log, and refuses those of a
- * write whose command was denied.
+ * Adds a script's own `fetch` requests to the HTTP log.
  *
  * @module
  */
 
-import { hasDeniedWrite } from "./denied_commands.ts";
 import {
   type Exchange,
   logExchange,
@@ -19,9 +17,6 @@ export const isLogged: unique symbol = Symbol("isLogged");
 
 type Init = RequestInit & { [isLogged]?: boolean };
 
-const REFUSAL =
-  "The request was not sent, because a command of this call was denied";
-
 let isObserved = false;
 
 /** Replaces `fetch`, unless an earlier call has. */
@@ -31,8 +26,6 @@ export function observeFetch(): void {
 
   globalThis.fetch = new Proxy(globalThis.fetch, {
     apply(fetch, _receiver, parameters: Parameters<typeof globalThis.fetch>) {
-      if (hasDeniedWrite()) return Promise.reject(new Error(REFUSAL));
-
       const send = (): Promise<Response> => fetch(...parameters);
 
       const exchange = logsRequests() ? describe(...parameters) : undefined;

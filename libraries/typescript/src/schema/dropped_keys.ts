@@ -45,7 +45,7 @@ export async function rejectDroppedKeys(
   schema: Schema,
   props: unknown,
   currentProps: unknown,
-  { unknownPaths }: PlanContext,
+  unknownPaths: PlanContext["unknownPaths"],
 ): Promise<void> {
   const unknown = unknownPaths.map((path) => path.map(String));
   const dropped = getDefinition(schema)
@@ -68,6 +68,17 @@ export async function rejectDroppedKeys(
       "The schema drops this key, so the script would not receive it.\n\nhint: correct its name, or declare it in the schema. To accept any key, use a loose object, such as `z.looseObject`. A Terraform destroy needs `-refresh=false` until then",
     propPath: ["props", ...path],
   })));
+}
+
+/** Checks the props of a component that stores none. Only a script class may drop a key. */
+export async function checkDroppedKeys(
+  schema: Schema,
+  props: unknown,
+  context: CallContext,
+  refusesLoss: boolean | undefined,
+): Promise<void> {
+  if (refusesLoss) await rejectDroppedKeys(schema, props, null, []);
+  await warnAboutDroppedKeys(schema, props, context);
 }
 
 /** Warns about each key in `props` that is dropped to protect prototypes. */

@@ -15,6 +15,7 @@ export interface Definition {
   defaultValue?: unknown;
   shape?: Record<string, Schema>;
   catchall?: Schema;
+  keyType?: Schema;
   valueType?: Schema;
   element?: Schema;
   items?: Schema[];
@@ -185,6 +186,7 @@ function getReferencedSchemas(schema: unknown): unknown[] {
   const operands = [def.in, def.out, def.left, def.right];
   const children = [
     def.catchall,
+    def.keyType,
     def.valueType,
     def.element,
     def.rest,

@@ -40,7 +40,7 @@ promise(
 );
 
 promise(
-  "A step that is a function needs no fact",
+  "Other functions and the",
   {
     api: undeclared,
     unique: ["name"],
@@ -97,13 +97,14 @@ for (const style of [undefined, "none"]) {
   );
 }
 
-for (const method of ["PUT", "POST"]) {
+for (const method of ["PUT", "POST", "PATCH"]) {
   promise(
-    "An update is not a PATCH",
+    "name every missing fact, and the plan of an update warns",
     { update: method },
     async ({ server, apply, plan, destroy }) => {
       quiet(await apply({ name: "a" }));
       quiet(await plan({ name: "a" }));
+      warns(await plan({ name: "b" }), "The update will fail");
 
       const line = `update: { method: "${method}", merge: true }`;
       fails(await apply({ name: "b" }), line);
@@ -114,7 +115,7 @@ for (const method of ["PUT", "POST"]) {
 }
 
 promise(
-  "or one may follow a create",
+  "or a create that one may follow",
   { update: "PUT", props: props({ open: z.boolean().optional() }) },
   async ({ server, apply }) => {
     fails(await apply({ name: "a", open: true }), "Missing option `merge`");
@@ -149,23 +150,165 @@ const bodies: [update: Json, sent: Json][] = [
   [{ merge: false }, { name: "b", zone: "z" }],
   [{ merge: true }, { id: 1, name: "b", zone: "z", other: 1 }],
 ];
-for (const [update, sent] of bodies) {
+for (const [index, [update, sent]] of [...bodies, ...bodies].entries()) {
+  const method = index < bodies.length ? "POST" : "PATCH";
   promise(
     "What it then sends depends on what your server does with omitted fields",
     {
-      update: { method: "POST", ...update },
+      update: { method, ...update },
       props: props({ note: text(), zone: text("x-replaces") }),
     },
     async ({ server, apply }) => {
       quiet(await apply({ name: "a", note: "n", zone: "z" }));
       server.thing.other = 1;
-      server.on("POST /things/1", () => {
+      server.on(`${method} /things/1`, () => {
         delete server.thing.note;
         return Object.assign(server.thing, { name: "b" });
       });
 
       quiet(await apply({ name: "b", zone: "z" }));
-      deepEqual(server.sent("POST"), sent);
+
+      // Only the PATCH of a merge has to clear a removed prop.
+      const clears = method === "PATCH" && update.merge;
+      deepEqual(server.sent(method), clears ? { ...sent, note: null } : sent);
+    },
+  );
+}
+
+const functionBodies: [updateBody: Json, sent: Json][] = [
+  [undefined, undefined],
+  ["whole", { name: "b", zone: "z", password: "p" }],
+  ["partial", { name: "b", password: "p" }],
+];
+for (const [updateBody, sent] of functionBodies) {
+  promise(
+    "If an `update` function reads `body`, set `updateBody`",
+    {
+      update: ({ api, path, body }: Json) => api.patch(path, body),
+      updateBody,
+      props: props({ zone: text("x-replaces"), password }),
+    },
+    async ({ server, apply, destroy }) => {
+      const config = { zone: "z", password: "p" };
+      quiet(await apply({ name: "a", ...config }));
+
+      const renamed = await apply({ name: "b", ...config });
+      if (sent) {
+        quiet(renamed);
+        deepEqual(server.sent("PATCH"), sent);
+      } else {
+        fails(renamed, 'updateBody: "whole"');
+        deepEqual(server.received("PATCH"), []);
+      }
+      quiet(await destroy());
+    },
+  );
+}
+
+promise(
+  "It fails if it would drop one of several that differ only in undeclared fields",
+  {
+    update: { merge: true },
+    props: props({ rules: z.array(z.object({ port: z.number() })) }),
+  },
+  async ({ server, apply }) => {
+    const rule = { port: 80 };
+    const rules = [{ ...rule, host: "a" }, { ...rule, host: "b" }];
+    quiet(await apply({ name: "a", rules: [rule, rule] }));
+    server.thing.rules = structuredClone(rules);
+
+    quiet(await apply({ name: "b", rules: [rule, rule] }));
+    fails(
+      await apply({ name: "b", rules: [rule] }),
+      "differ only on the server",
+    );
+    deepEqual(server.thing.rules, rules);
+
+    server.thing.rules = [rules[0], rules[0]];
+    quiet(await apply({ name: "b", rules: [rule] }));
+  },
+);
+
+promise(
+  "A merge pairs equal elements of a list in order",
+  {
+    update: { merge: true },
+    props: props({ routes: z.array(z.object({ hosts: z.array(z.string()) })) }),
+  },
+  async ({ server, apply }) => {
+    const [first, second] = [{ hosts: ["a"] }, { hosts: ["b"] }];
+    quiet(await apply({ name: "a", routes: [first, second] }));
+    server.thing.routes[0].terminal = true;
+
+    quiet(await apply({ name: "b", routes: [second, first] }));
+    deepEqual(server.thing.routes, [second, { ...first, terminal: true }]);
+  },
+);
+
+promise(
+  "except for a PATCH that only corrects a boolean",
+  { update: "PATCH", props: props({ open: z.boolean() }) },
+  async ({ apply, destroy }) => {
+    quiet(await apply({ name: "a", open: true }));
+    quiet(await destroy());
+  },
+);
+
+promise(
+  "updates treat it like a configured one",
+  {
+    update: WHOLE,
+    props: props({ key: text("x-computed", "x-unreadable", "x-sensitive") }),
+  },
+  async ({ server, apply }) => {
+    server.on(
+      "POST /things",
+      (normal: Json) => ({ ...normal(), key: "issued" }),
+    );
+    quiet(await apply({ name: "a" }));
+
+    quiet(await apply({ name: "b" }));
+    deepEqual(server.sent("PUT"), { name: "b", key: "issued" });
+  },
+);
+
+promise(
+  "for responses that wrap the object in a field",
+  {
+    create: { unwrap: "thing" },
+    state: z.object({ token: text("x-unreadable", "x-sensitive") }),
+  },
+  async ({ server, apply }) => {
+    server.on("POST /things", (normal: Json) => ({
+      thing: normal(),
+      token: "once",
+    }));
+
+    equal(quiet(await apply({ name: "a" })).state.token, "once");
+  },
+);
+
+for (const isReady of [true, false]) {
+  promise(
+    "The state then keeps the value from the create's response",
+    {
+      props: props({ key: text("x-computed", "x-unreadable", "x-sensitive") }),
+      state: z.object({ token: text("x-unreadable", "x-sensitive") }),
+      ready() {
+        if (!isReady) throw new Error("The key is not active");
+        return true;
+      },
+    },
+    async ({ server, apply, refresh }) => {
+      const issued = { key: "issued", token: "once" };
+      server.on("POST /things", (normal: Json) => ({ ...normal(), ...issued }));
+
+      const created = await apply({ name: "a" });
+      if (isReady) quiet(created);
+      else fails(created, "not active");
+
+      const { key, token } = (await refresh()).state;
+      deepEqual({ key, token }, issued);
     },
   );
 }

@@ -79,7 +79,7 @@ export function define(index: number, baseUrl: string): Json {
   const definition = { path: "/things/{id}", props: props(), ...overrides };
   return definition.result
     ? new RestDataSource(api, definition)
-    : new RestResource(api, definition);
+    : new RestResource(api, { update: { partial: true }, ...definition });
 }
 
 /** Asserts that there are no diagnostics. */

@@ -242,7 +242,7 @@ promise(
   {
     props: props({ note: text(), tags: z.array(z.string()) }),
     create: { encoding: "form" },
-    update: { encoding: "form" },
+    update: { encoding: "form", partial: true },
   },
   async ({ server, apply }) => {
     server.show = (object) => ({
@@ -262,7 +262,7 @@ promise(
   "The path of an update or a delete can also use an output",
   {
     state: z.object({ tag: z.string() }),
-    update: "/things/{id}?tag={tag}",
+    update: { path: "/things/{id}?tag={tag}", partial: true },
     delete: "/things/{id}?tag={tag}",
     updateAfterCreate: true,
   },
@@ -302,7 +302,7 @@ for (const target of unions) {
   for (const mergePatch of [false, true]) {
     promise(
       "If a nested union changes its variant, only a merge patch or `x-variant-field` clears the old variant's fields",
-      { props: props({ target }), update: { mergePatch } },
+      { props: props({ target }), update: { mergePatch, partial: true } },
       async ({ server, apply }) => {
         const set = (value: object) => apply({ name: "a", target: value });
         const host = { kind: "host", host: "h" };

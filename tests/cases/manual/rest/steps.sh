@@ -50,7 +50,7 @@ import { RestResource } from "@denobridge/script-sdk/rest";
 import { z } from "npm:zod@4";
 import { api } from "./_api.ts";
 
-export default new RestResource(api, { path: "/teams/{id}", props: z.object({ name: z.string() }), lag: 120_000 });
+export default new RestResource(api, { path: "/teams/{id}", props: z.object({ name: z.string() }), update: { partial: true }, lag: 120_000 });
 END
   cat > main.tf <<'END'
 resource "infra_team" "it" { name = "web" }

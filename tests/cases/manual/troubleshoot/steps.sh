@@ -24,7 +24,7 @@ import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
 import { z } from "npm:zod@4";
 
 const api = defineApi(() => ({ baseUrl: "$(cat url)?version=2", auth: { token: "example-token" }, verifyPath: false }));
-export default new RestResource(api, { path: "/labels/{id}", props: z.object({ name: z.string() }) });
+export default new RestResource(api, { path: "/labels/{id}", props: z.object({ name: z.string() }), update: { partial: true } });
 END
   cat > main.tf <<'END'
 terraform {

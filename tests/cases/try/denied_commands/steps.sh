@@ -14,7 +14,7 @@ attempt() {
   echo "grant hints: $(grep -c 'add "run=true" to .permissions.allow.' output)"
 }
 
-step "the create fails, and the delete warns"
+step "the create and the delete fail"
 attempt ignore || true
 
 step "a granted command causes no warning"

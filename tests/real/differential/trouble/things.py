@@ -54,7 +54,7 @@ import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
 
 const api = defineApi(({ url }) => ({ baseUrl: url, verifyPath: "/things/health", paging: { style: "none" } }));
 
-export default new RestResource(api, { path: "/things/{id}", props: Props });
+export default new RestResource(api, { path: "/things/{id}", props: Props, update: { partial: true } });
 """
 
 # Writes to the object of another resource, as `aws_ec2_tag` does.

@@ -8,6 +8,7 @@ mod takeover;
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Type, Value, json};
+use denobridge_core::mask::carry_marks;
 use denobridge_core::planning::empty_block;
 use denobridge_core::schema::{IdentitySchema, Schema};
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -19,6 +20,7 @@ use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanKind,
 use self::imported_modules::ImportedModules;
 use super::{import_id, schema, script};
 use crate::client::{Script, ScriptMethod, attribute};
+use crate::lifecycle::object::STATE_ATTRIBUTES;
 use crate::lifecycle::recovery::{self, Comparison};
 use crate::lifecycle::takeover::{deletion_warning, is_unadopted, pending_id};
 use crate::lifecycle::{self, mark_imported, object};
@@ -98,6 +100,7 @@ impl ErasedResource for ScriptResource {
 
         match script::of_resource(context, ScriptMethod::Delete, &request.prior) {
             Ok(script) => {
+                let request = Delete { prior: with_missing_outputs(context, &script, &request).await, ..request };
                 let compare = |found, created| async move { compare(found, &created).await };
                 lifecycle::delete(context, &script, request, compare).await
             }
@@ -164,6 +167,20 @@ async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagn
     let request = Create { config, planned: planned.clone(), private };
     let created = recovery::create(context, &script, request, |found| compare(found, &planned), &restore_entry).await;
     Ok(record_script(created.outcome, Some(modules), private))
+}
+
+/// Returns the object to delete. After a failed create, it gets the outputs that a read returns.
+async fn with_missing_outputs(context: &Context, script: &Script, request: &Delete<'_>) -> Value {
+    let Delete { prior, private } = request;
+    let lacks_outputs = STATE_ATTRIBUTES.iter().all(|name| attribute(prior, name).is_null());
+
+    if lacks_outputs
+        && lifecycle::is_unseen(private)
+        && let Some(found) = lifecycle::read_before_delete(context, script, prior, private).await
+    {
+        return carry_marks(prior, found.with_attribute("props", attribute(prior, "props").clone()));
+    }
+    prior.clone()
 }
 
 /// Converts the attributes of an entry in Terraform's state to the script's format.

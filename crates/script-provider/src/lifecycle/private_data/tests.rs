@@ -30,6 +30,8 @@ fn pins_the_bytes_of_every_entry() {
     let PrivateEntries {
         imported,
         unfinished,
+        unseen,
+        missed,
         planned_id,
         applied_defaults,
         planned_defaults,
@@ -43,6 +45,7 @@ fn pins_the_bytes_of_every_entry() {
         origin,
         omitted_props,
         hidden_values,
+        returned_outputs,
         configured_resets,
         configured_computed,
         planned_resets,
@@ -59,6 +62,8 @@ fn pins_the_bytes_of_every_entry() {
 
     assert_format(imported, "imported", "true");
     assert_format(unfinished, "unfinished", "true");
+    assert_format(unseen, "unseen", "true");
+    assert_format(missed, "missed", "true");
     assert_format(planned_id, "planned_id", r#""n-1""#);
     assert_format(applied_defaults, "default_props", r#"[[["size"],1.50],[["rules","0","port"],80]]"#);
     assert_format(planned_defaults, "planned_default_props", "[]");
@@ -76,6 +81,7 @@ fn pins_the_bytes_of_every_entry() {
     }
     assert_format(omitted_props, "left_out_props", r#"["disk_size","zone"]"#);
     assert_format(hidden_values, "hidden_props", r#"[[["spec","limits"],{"memory":2,"cpu":1}]]"#);
+    assert_format(returned_outputs, "returned_outputs", r#"{"name":{"shown":"jobs","returned":"jobs-7f3"}}"#);
     assert_format(configured_resets, "configured_resets", r#"{".rules[0/2].port":false,".size":true}"#);
     assert_format(configured_computed, "configured_computed", r#"[".size",".zone"]"#);
     assert_format(planned_resets, "planned_resets", "true");

@@ -29,7 +29,7 @@ use self::resume::{Resumption, Subject};
 use self::search::{Found, Match, search};
 use super::apply::{Attempt, Purpose};
 use super::object::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION};
-use super::{PRIVATE, apply, defaults, write_only};
+use super::{PRIVATE, apply, defaults, partial_create, write_only};
 use crate::client::diagnostics::append_note;
 use crate::client::ownership::{Claim, Owner};
 use crate::client::{Script, ScriptMethod, ZOD_ISSUE_SUMMARY, attribute};
@@ -155,6 +155,7 @@ pub(super) fn forget_records(context: &Context, script: &Script, object: &Value)
 /// Records the object that a planned create replaces, and returns its ID.
 pub(crate) fn plan_replacement(context: &Context, script: &Script, private: &mut PrivateData) -> Option<String> {
     let id = take_planned_id(private);
+    partial_create::clear(private);
 
     if let Some(scope) = terraform_scope(context, script) {
         script.runner.ownership.records.replacements.add_create(scope, id.as_deref());

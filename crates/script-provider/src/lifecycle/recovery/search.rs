@@ -166,7 +166,9 @@ pub(crate) async fn needs_replacement(
         current_sensitive_state: object::to_json(current, "sensitive_state"),
         unknown_paths: Vec::new(),
         write_only_names: None,
+        write_only_changed: None,
         origin: None,
+        uneditable: script.uneditable(),
     };
     let call = script.call(context, &request, Scope::of(planned).with_prior(current));
 

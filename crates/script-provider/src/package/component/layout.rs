@@ -96,7 +96,10 @@ impl AttributeLayout {
         // Build the rules last, because they need the final attribute names.
         let outputs =
             layout.state.iter().chain(&layout.sensitive).filter(|output| !contains_property(&layout.props, output));
-        let fields = layout.props.iter().chain(outputs).cloned().collect();
+        let mut fields: Vec<_> = layout.props.iter().chain(outputs).cloned().collect();
+        for field in &mut fields {
+            field.metadata.sensitive |= contains_property(&layout.sensitive, field);
+        }
         layout.rules = LifecycleRules::new(props_schema, &[schemas.state, schemas.sensitive_state], fields);
         layout.write_only_rules = LifecycleRules::new(schemas.write_only, &[], layout.write_only.clone());
         Ok(layout)

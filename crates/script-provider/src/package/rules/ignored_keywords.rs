@@ -52,14 +52,18 @@ struct Problem {
     is_misspelling: bool,
 }
 
-/// Checks that no keyword or option of `package` is misspelled. Only an author's commands call this, so that the
-/// package's users can still manage their objects.
+/// Checks that no keyword or option of `package` is misspelled, and that no script reports an error. Only an author's
+/// commands call this, so that the package's users can still manage their objects.
 ///
 /// # Errors
-/// Returns a message with a hint for each misspelling.
-pub fn check_spelling(package: &ScriptPackage) -> Result<(), String> {
+/// Returns a message with a hint for each problem.
+pub fn check_declarations(package: &ScriptPackage) -> Result<(), String> {
     let misspellings = find_problems(package, Tool::Pulumi).into_iter().filter(|problem| problem.is_misspelling);
-    let messages = Vec::from_iter(misspellings.map(|problem| problem.message));
+    let mut messages = Vec::from_iter(misspellings.map(|problem| problem.message));
+
+    for script in &package.scripts {
+        messages.extend(Facts::of(&script.description).errors.iter().map(|error| format!("{}: {error}", script.file)));
+    }
     if messages.is_empty() { Ok(()) } else { Err(messages.join("\n\n")) }
 }
 

@@ -41,7 +41,7 @@ pub(super) use defaults::{
 pub(super) use dropped_fields::{DropCause, DroppedField, find_dropped_fields};
 pub use equality::is_equal_by_rule;
 pub(super) use functions::FunctionCache;
-pub use ignored_keywords::{check_spelling, keyword_warnings, schema_warnings};
+pub use ignored_keywords::{check_declarations, keyword_warnings, schema_warnings};
 pub(super) use kept::KeptRecord;
 pub(super) use keywords::{
     CONTENTS, CREATE_FIRST, CREATE_ONLY, ENVIRONMENT, KEEP_NAMES, RENAMED_FROM, RESET, UNREADABLE, parse_contents,
@@ -49,7 +49,9 @@ pub(super) use keywords::{
 };
 pub(super) use node::{LifecycleRules, SchemaNode};
 pub(super) use plan::{Planner, merge_outputs, strip_pending_fields};
-pub(super) use refresh::{find_reset_props, merge_remote, restore_unreadable_values, visible_part, with_fallback};
+pub(super) use refresh::{
+    find_reset_props, merge_remote, restore_omitted_values, visible_part, with_fallback, with_omitted_secrets,
+};
 pub(super) use resets::{ResetRecord, Resetter};
 pub(super) use spelling::{Spelling, respell_by_shape, with_declared_names};
 pub(super) use stale_defaults::find_stale_defaults;

@@ -94,6 +94,8 @@ pub(in crate::package) struct SchemaNode<'s> {
     is_create_only: bool,
     /// Whether the value or one of its parents is marked `x-stable`.
     pub(super) is_stable: bool,
+    /// Whether the attribute or one of its parents is sensitive.
+    is_sensitive: bool,
     /// The built-in equality rules, including those inherited from parents.
     pub(super) equality: BTreeSet<EqualityRule>,
 }
@@ -146,9 +148,10 @@ impl<'s> SchemaNode<'s> {
             _ => child.attribute.map(|property| &property.shape),
         };
 
-        // A child inherits `x-replaces`, `x-create-only`, `x-stable` and the equality rules for strings from its parent.
+        // A child inherits these marks and the equality rules for strings from its parent.
         child.replaces = self.replaces || child.input.keyword_values(REPLACES).any(|value| value == true);
         child.is_create_only = self.is_create_only || child.attribute.is_some_and(|field| field.metadata.create_only);
+        child.is_sensitive = self.is_sensitive || child.attribute.is_some_and(|field| field.metadata.sensitive);
         child.is_stable = self.is_stable || child.has_flag(STABLE);
 
         let inherited = self.equality.iter().copied().filter(|rule| rule.compares_strings());
@@ -261,6 +264,11 @@ impl<'s> SchemaNode<'s> {
         self.is_stable
     }
 
+    /// Returns `true` if the value or a part of it is sensitive.
+    pub(crate) fn holds_secret(&self) -> bool {
+        self.is_sensitive || self.shape.is_some_and(Shape::contains_sensitive)
+    }
+
     /// Returns `true` if `read` cannot return the value.
     pub(crate) fn is_unreadable(&self) -> bool {
         self.has_flag(UNREADABLE)
@@ -327,7 +335,13 @@ impl<'s> SchemaNode<'s> {
 
     /// Returns `true` if updates keep a previously chosen value. This includes all values marked `x-replaces`.
     pub(super) fn is_preserved_on_update(&self) -> bool {
-        self.is_stable || self.has_flag(REPLACES) || self.default_function().is_some()
+        self.is_stable || self.has_flag(REPLACES) || self.default_function().is_some() || self.is_issued_once()
+    }
+
+    /// Returns `true` for a prop whose omitted value only the response to the create has. An update receives that value,
+    /// because a server may erase an omitted one.
+    pub(crate) fn is_issued_once(&self) -> bool {
+        self.is_prop && !self.is_output && self.is_unreadable() && self.is_server_chosen()
     }
 
     pub(super) fn allows_null(&self) -> bool {

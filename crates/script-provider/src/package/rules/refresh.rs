@@ -145,23 +145,50 @@ pub(in crate::package) fn find_reset_props(
     paths
 }
 
-/// Restores the unreadable server-chosen values that an update did not return again.
-pub(in crate::package) fn restore_unreadable_values(
+/// Adds the stored secrets that the server chose and that `remote` omits. An explicit null removes one.
+pub(in crate::package) fn with_omitted_secrets(
+    comparator: Comparator<'_>,
+    node: &SchemaNode<'_>,
+    prior: &Value,
+    remote: &Value,
+) -> Value {
+    if prior.is_null() || !node.holds_secret() {
+        return remote.clone();
+    }
+
+    let predecessor = comparator.match_prior_elements(node, prior, remote);
+    map_children(remote, node.keys(&[remote]), |key, child| {
+        let node = node.child(key, &[remote]);
+        if key.find(remote).is_none() && node.is_server_chosen() && node.holds_secret() {
+            return predecessor(key).clone();
+        }
+        with_omitted_secrets(comparator, &node, predecessor(key), child)
+    })
+}
+
+/// Restores the unreadable and the sensitive server-chosen values that an update did not return again.
+pub(in crate::package) fn restore_omitted_values(
     comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     prior: &Value,
     value: &Value,
 ) -> Value {
-    if prior.is_null() || !node.has_rules() {
+    if prior.is_null() || !(node.holds_secret() || node.has_rules()) {
         return value.clone();
     }
-    if node.is_unreadable() && node.is_server_chosen() && (value.is_null() || !value.is_known()) {
+
+    let is_omitted = if value.is_known() {
+        value.is_null() && node.is_unreadable()
+    } else {
+        node.is_unreadable() || node.holds_secret()
+    };
+    if is_omitted && node.is_server_chosen() {
         return prior.clone();
     }
 
     let predecessor = comparator.match_prior_elements(node, prior, value);
     map_children(value, node.keys(&[value]), |key, child| {
-        restore_unreadable_values(comparator, &node.child(key, &[value]), predecessor(key), child)
+        restore_omitted_values(comparator, &node.child(key, &[value]), predecessor(key), child)
     })
 }
 

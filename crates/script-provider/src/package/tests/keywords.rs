@@ -8,7 +8,7 @@ use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, package, script, state_json};
-use crate::package::{check_spelling, schema_warnings};
+use crate::package::{check_declarations, schema_warnings};
 
 pub(super) fn object(properties: Json) -> Json {
     json!({ "type": "object", "properties": properties })
@@ -221,7 +221,7 @@ fn suggests_fixes_only_for_misspelt_keywords() {
 fn rejects_only_misspelled_keywords() {
     let check = |keyword: &str| {
         let props = object(json!({ "name": { "type": "string", keyword: true } }));
-        check_spelling(&package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]))
+        check_declarations(&package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]))
     };
 
     for keyword in ["x-replace", "x-sensitvie", "sensitive", "x-force-new", "xReplaces", "secret", "x-writeonly"] {
@@ -236,7 +236,7 @@ fn rejects_only_misspelled_keywords() {
 fn rejects_secret_marks_that_are_not_booleans() {
     let check = |keyword: &str, value: Json| {
         let props = object(json!({ "name": { "type": "string", keyword: value } }));
-        check_spelling(&package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]))
+        check_declarations(&package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]))
     };
 
     for keyword in ["x-sensitive", "x-secret", "x-ms-secret", "writeOnly", "x-write-only"] {

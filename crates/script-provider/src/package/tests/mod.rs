@@ -9,6 +9,7 @@ mod deprecations;
 mod editions;
 mod field_names;
 mod incomplete_reads;
+mod kept_values;
 mod keyword_table;
 mod keywords;
 mod library_validation;

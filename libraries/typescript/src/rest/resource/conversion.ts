@@ -406,7 +406,10 @@ function readOutputGroup(
 
   for (const name of group.fields) {
     const storedOutput = getChild(stored, name);
-    outputs[name] = readOutput(sources, name, group.child(name), storedOutput);
+    const output = readOutput(sources, name, group.child(name), storedOutput);
+
+    // The generic provider stores only the secrets that the script returns.
+    outputs[name] = output === undefined ? storedOutput ?? undefined : output;
   }
 
   return omitUndefined(outputs);

@@ -14,8 +14,11 @@ import {
 import {
   getChild,
   isContainer,
+  isEmpty,
+  isRecord,
   toArray,
   toCanonicalJson,
+  toRecord,
 } from "../../values/values.ts";
 
 /** The declared fields of a server's element, by their names in the props. */
@@ -27,18 +30,25 @@ interface Lists {
   elements: Fields[];
   matcher: ListMatcher;
   elementIndex: ElementIndex;
+  /** Each set of elements that equal items could not tell apart. */
+  twins: number[][];
 }
 
 /**
  * Returns the server's element for each configured item, or `undefined` if it
  * has none. An element matches if its scalar fields are equal, or else its
- * `id`, or else its `name`. Each element is used once. `apiNames` maps each
- * declared field to the API's name for it.
+ * `id`, or else its `name`. An item without scalar fields matches by its lists
+ * and objects. Each element is used once. `apiNames` maps each declared field
+ * to the API's name for it.
+ *
+ * A merge repeats the undeclared fields too, so it throws instead of choosing
+ * which of several elements to drop.
  */
 export function findCounterparts(
   items: unknown[],
   serverList: unknown,
   apiNames: Map<string, string>,
+  isMerge = false,
 ): unknown[] {
   const serverElements = toArray(serverList);
   const elements = serverElements.map((element) =>
@@ -58,7 +68,7 @@ export function findCounterparts(
   const elementIndex = new ElementIndex(
     elements.map((element) => getTraits(element, returnedFields)),
   );
-  const lists = { items, elements, matcher, elementIndex };
+  const lists: Lists = { items, elements, matcher, elementIndex, twins: [] };
 
   // Try the strictest comparison first.
   for (const field of [undefined, "id", "name"]) {
@@ -78,7 +88,72 @@ export function findCounterparts(
     }
   }
 
+  pairByContents(lists, order.filter((at) => scalars[at].length === 0));
+
+  if (isMerge) ensureNoTwinDropped(lists, serverElements);
   return items.map((_, at) => serverElements[matcher.partners.get(at) ?? -1]);
+}
+
+/** Pairs each of these items with the first free element that contains it. */
+function pairByContents(
+  { items, elements, matcher, twins }: Lists,
+  positions: number[],
+): void {
+  const free = new Set(elements.keys()).difference(
+    new Set(matcher.partners.values()),
+  );
+
+  for (const index of positions.filter((at) => isRecord(items[at]))) {
+    const matches = (at: number): boolean =>
+      Object.entries(toRecord(items[index])).every(([name, value]) =>
+        isContained(value, elements[at][name])
+      );
+
+    const candidates = [...free].filter(matches);
+    if (candidates.length === 0) continue;
+    if (candidates.length > 1) twins.push(candidates);
+
+    matcher.pair(index, candidates[0]);
+    free.delete(candidates[0]);
+  }
+}
+
+/** Whether `server` has every part of `value`. The API may name nested fields differently. */
+function isContained(value: unknown, server: unknown): boolean {
+  if (isEmpty(value)) return true;
+  if (!isContainer(value)) return String(value) === String(server);
+
+  const parts = Object.values(value);
+  const serverParts = isContainer(server) ? Object.values(server) : [];
+  if (Array.isArray(value)) {
+    return parts.length === serverParts.length &&
+      parts.every((part, at) => isContained(part, serverParts[at]));
+  }
+  return parts.every((part) =>
+    isEmpty(part) || serverParts.some((other) => isContained(part, other))
+  );
+}
+
+/** Throws if an element has no item, although a different twin has one. */
+function ensureNoTwinDropped(
+  { matcher, twins }: Lists,
+  serverElements: unknown[],
+): void {
+  const kept = new Set(matcher.partners.values());
+
+  for (const positions of twins) {
+    const variants = positions.map((at) => toCanonicalJson(serverElements[at]));
+    const isDropped = positions.some((at) => !kept.has(at));
+    if (!isDropped || new Set(variants).size === 1) continue;
+
+    throw new Error(
+      `The update would drop one of the list elements ${
+        positions.join(", ")
+      }, which differ only on the server, so nothing was updated\n` +
+        "hint: remove or edit that element on the server first\n" +
+        "hint: in the script, declare the field that tells the elements apart, and configure it",
+    );
+  }
 }
 
 /**
@@ -86,7 +161,7 @@ export function findCounterparts(
  * elements that have the same values. Throws if the choice is ambiguous.
  */
 function pairEqualItems(
-  { items, elements, matcher, elementIndex }: Lists,
+  { items, elements, matcher, elementIndex, twins }: Lists,
   group: number[],
   names: string[],
 ): void {
@@ -96,6 +171,7 @@ function pairEqualItems(
     names.every((name) => String(elements[partner][name]) === traits.get(name));
   const search: Search = (_, taken) => elementIndex.find(traits, taken);
   const candidates = new Set(matcher.find(group[0], matches, search));
+  if (candidates.size > group.length) twins.push([...candidates]);
 
   // A candidate is misplaced unless an equal item waits at its position.
   const isWaiting = (at: number): boolean =>

@@ -7,11 +7,16 @@
 import { type CreateContext, reportWrite } from "../../protocol/context.ts";
 import { createExistsError } from "../../define/guards.ts";
 import { collectKeys, getChild } from "../../values/values.ts";
+import { withIssuedValues } from "./chosen_props.ts";
 import { type JobStatus, pollUntilVisible } from "./confirmation.ts";
 import { createRequestBody } from "./conversion.ts";
 import { mayMeanMissing, RestError } from "../client/error.ts";
-import { requireFact } from "./facts.ts";
-import { finishCreate, mayNeedUpdate } from "./finish_create.ts";
+import { getUpdateFacts, isPatchFact, requireFact } from "./facts.ts";
+import {
+  finishCreate,
+  mayNeedUpdate,
+  requestsUpdate,
+} from "./finish_create.ts";
 import {
   type Created,
   extractJobResultId,
@@ -72,12 +77,16 @@ export function requireCreateFacts(
   if (mayHaveValue && !overwrite) {
     requirePaging(planned, "Nothing was created.");
   }
-  if (mayNeedUpdate(planned)) {
-    requireFact(
-      planned,
-      "merge",
-      "Nothing was created, because an update may follow.",
-    );
+  if (!mayNeedUpdate(planned)) return;
+
+  for (const fact of getUpdateFacts(planned.layout, planned.props)) {
+    // Few servers ignore a boolean, and a new object has no other value to lose.
+    if (isPatchFact(planned.layout, fact) && !requestsUpdate(planned)) {
+      continue;
+    }
+
+    const outcome = "Nothing was created, because an update may follow.";
+    requireFact(planned, fact, outcome);
   }
 }
 
@@ -97,7 +106,11 @@ async function createIfAbsent(
   warnAboutLargeId(remote);
   if (created.loss) ensureNoOutputLost(remote, created.loss);
 
-  return { id, ...await finishCreate(remote, created, jobStatus) };
+  try {
+    return { id, ...await finishCreate(remote, created, jobStatus) };
+  } catch (error) {
+    throw withIssuedValues(remote, created, error);
+  }
 }
 
 /**
@@ -160,7 +173,7 @@ async function awaitCreate(
     await context.reportId(id);
     return { id, jobStatus };
   } catch (error) {
-    if (id !== undefined) throw error;
+    if (id !== undefined) throw withIssuedValues(remote, created, error);
     throw createUntrackedError(remote, created.loss ?? getReason(error));
   }
 }

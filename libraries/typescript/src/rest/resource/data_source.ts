@@ -7,7 +7,7 @@
 import type { CallContext } from "../../protocol/context.ts";
 import { DatasourceProvider } from "../../components/datasource.ts";
 import type { DescriptionOptions } from "../../components/describe.ts";
-import { warnAboutDroppedKeys } from "../../schema/dropped_keys.ts";
+import { checkDroppedKeys } from "../../schema/dropped_keys.ts";
 import { parseLeniently } from "../../schema/lenient.ts";
 import type { PlainObject } from "../../values/values.ts";
 import { type Infer, parseProps, type Schema } from "../../schema/schema.ts";
@@ -122,7 +122,7 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       context: CallContext,
     ): Promise<Infer<TResult>> {
       const parsed = await parseProps(props, input) as PlainObject;
-      await warnAboutDroppedKeys(props, input, context);
+      await checkDroppedKeys(props, input, context, true);
 
       const client = createClient(api, layout, context);
       const query = new Remote(layout, client, context, parsed);

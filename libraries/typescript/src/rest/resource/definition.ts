@@ -125,8 +125,8 @@ export interface RestDefinition<TProps extends Schema, TState, TBody = Json>
   /**
    * Defaults to PATCH. With `false`, every change replaces the object.
    *
-   * Any other method needs `merge` or `partial`. Below, a PATCH also stands for
-   * `partial: true`, and a PUT for `merge: false`.
+   * A request needs `merge`, `partial` or `mergePatch`. Below, a PATCH stands for
+   * the last two, and a PUT for `merge: false`.
    *
    * An update first reads the object, and fails if it is gone. A PATCH omits the
    * props that cannot change in place. A PUT repeats the server's `x-computed`
@@ -139,6 +139,12 @@ export interface RestDefinition<TProps extends Schema, TState, TBody = Json>
    * - Otherwise `null`. A PUT omits the prop, even after a merge.
    */
   update?: Step<Infer<TProps>, TBody> | false;
+  /**
+   * The `body` of an `update` function: that of a PUT, or that of a PATCH, which
+   * omits the props that cannot change in place. Both have the unreadable and
+   * write-only values. If they differ, reading `body` without this option fails.
+   */
+  updateBody?: "whole" | "partial";
   /**
    * Props that an update does not accept, or `"all"` for all props of a
    * resource with `update: false`. Only a changed configuration replaces the
@@ -334,13 +340,13 @@ export interface StepOptions<TProps, TBody = Json> {
    *
    * The method defaults to PUT, and unmanaged fields are preserved. List
    * elements are matched by value, then by `id` or `name`. The update fails if
-   * several elements match and differ in a declared field.
+   * several elements match and differ in a declared field, or if it would drop
+   * one of several that differ only on the server.
    *
-   * With `false`, a request other than a PATCH sends the props as the whole
-   * object.
+   * With `false`, the request sends the props as the whole object.
    */
   merge?: boolean;
-  /** For an update: whether the server keeps omitted fields, as for a PATCH. */
+  /** For an update: whether the server keeps the fields that it omits. */
   partial?: boolean;
   /**
    * For an update: sends a JSON Merge Patch, which sets removed map keys to
@@ -406,8 +412,9 @@ export interface StepRequest<TProps, TBody = Json> extends ListRequest<TBody> {
   /** For an update, the stored props. */
   currentProps?: TProps;
   /**
-   * The props in the API's format, for a create or an update. With
-   * `read: false`, the `body` function of a delete receives them too.
+   * The props in the API's format, for a create or an update. For an `update`
+   * function, `updateBody` selects them. With `read: false`, the `body` function
+   * of a delete receives them too.
    */
   body: Json;
 }

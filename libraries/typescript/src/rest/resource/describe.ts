@@ -5,6 +5,8 @@
  */
 
 import { splitProblems } from "../../errors/known_options.ts";
+import { formatFact } from "../../define/missing_fact.ts";
+import { describeSecretInId, isSecretField } from "../../schema/secret_id.ts";
 import { addFacts } from "../../components/describe.ts";
 import {
   ensureArray,
@@ -20,7 +22,6 @@ import {
 } from "../client/client.ts";
 import { findMissingFacts } from "./facts.ts";
 import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
-import type { RestOptions } from "../client/options.ts";
 import { getDefinitionWarnings, validateDefinition } from "./validation.ts";
 import { getApiWarnings } from "../client/api_warnings.ts";
 import { getVerifyCandidates } from "./verification.ts";
@@ -45,14 +46,29 @@ export function describeResource(
   warnings.push(...layout.functions.getDefaultWarnings());
   if (options) warnings.push(...getApiWarnings(options));
 
+  const sampleOptions = tryGetSampleOptions(api);
   addFacts(response, {
     ...splitProblems(warnings),
     importId: id.template,
     sharesReads: definition.read === "collection",
     needsOrigin: layout.canRead,
-    rest: getRestFacts(layout, tryGetSampleOptions(api)),
+    missingFacts: findMissingFacts(layout, sampleOptions).map(formatFact),
+    errors: findSecretsInId(layout),
+    rest: getRestFacts(layout),
   });
   return response;
+}
+
+/** Returns an error for each secret placeholder. Users can still manage their objects. */
+function findSecretsInId({ id, props, state }: Layout): string[] {
+  const names = id.names.filter((name) => isSecretField(props, state, name));
+
+  return names.map((name) =>
+    describeSecretInId(
+      name,
+      'put a public field in `path`. If only the secret finds the object, set `read: "collection"` or `false`, and use the secret in the paths of `update` and `delete`',
+    )
+  );
 }
 
 /** Marks the props and outputs that the definition restricts. */
@@ -132,10 +148,7 @@ function visitSchemas(
 }
 
 /** Returns the metadata that `denobridge check` needs about a REST resource. */
-function getRestFacts(
-  layout: Layout,
-  options: RestOptions | undefined,
-): PlainObject {
+function getRestFacts(layout: Layout): PlainObject {
   const { definition } = layout;
   const update = hasUpdateRequest(definition)
     ? layout.getStep("update")
@@ -145,9 +158,6 @@ function getRestFacts(
   // A PUT replaces the whole object, unless it first merges with a read.
   const updateDropsFields = update && layout.sendsWholeObject("update") &&
     !update.merge;
-  const missingFacts = findMissingFacts(layout, options).map((fact) =>
-    `${fact.summary}. ${fact.detail.replace("\n\n", "\n")}`
-  );
 
   return {
     idParts: layout.id.names,
@@ -162,6 +172,5 @@ function getRestFacts(
     replacesOnChange: layout.replacesOnChange,
     readsStatusOnly: definition.read === "exists",
     verifyCandidates: getVerifyCandidates(layout),
-    missingFacts,
   };
 }

@@ -5,11 +5,25 @@
  * @module
  */
 
-import { DiagnosticsError } from "../../errors/diagnostics.ts";
+import {
+  createFactError,
+  explainFact,
+  isUneditable,
+  type MissingFact,
+  warnAboutAssumption,
+  warnAboutRefusal,
+} from "../../define/missing_fact.ts";
+import type { CallContext } from "../../protocol/context.ts";
 import type { SchemaCursor } from "../../schema/schema_cursor.ts";
+import type { PlainObject } from "../../values/values.ts";
 import { hasUpdateRequest, type Layout } from "./layout.ts";
 import type { RestOptions } from "../client/options.ts";
 import type { Remote } from "./remote.ts";
+import {
+  getWholeOnlyProps,
+  hasPartialBody,
+  readsBody,
+} from "./update_function.ts";
 
 /** A fact, by the name of the option that declares it. */
 export type Fact =
@@ -17,14 +31,8 @@ export type Fact =
   | "omitUnchanged"
   | "overwrite"
   | "paging"
+  | "updateBody"
   | "verifyPath";
-
-/** The explanation of a missing fact. */
-export interface MissingFact {
-  /** `denobridge check` recognizes the fact by this summary. */
-  summary: string;
-  detail: string;
-}
 
 /** How deep to search schemas, which can be recursive. */
 const MAX_DEPTH = 4;
@@ -34,17 +42,56 @@ const MAX_DEPTH = 4;
  * left undone. `denobridge check` runs its steps anyway, and fails afterwards.
  */
 export function requireFact(
-  { api, layout }: Remote,
+  { api, context, layout }: Remote,
   fact: Fact,
   outcome: string,
 ): void {
   if (isDeclared(layout, api.options, fact)) return;
   if (layout.check) return void layout.check.assumedFacts.add(fact);
 
-  const { summary, detail } = describeFact(layout, fact);
-  throw new DiagnosticsError([
-    { severity: "error", summary, detail: `${outcome} ${detail}` },
-  ]);
+  const missing = describeFact(layout, fact);
+  if (!isAssumed(layout, context, fact)) {
+    throw createFactError(missing, outcome);
+  }
+
+  warnAboutAssumption(context, missing);
+}
+
+/** Returns the facts that each update to `props` depends on. */
+export function getUpdateFacts(
+  layout: Layout,
+  props: PlainObject | null,
+): Fact[] {
+  const needsBody = readsBody(layout.definition) &&
+    hasPartialBody(layout, props);
+  return needsBody ? ["updateBody"] : ["merge"];
+}
+
+/** Warns about those of `facts` that a planned update lacks. */
+export function warnAboutMissingFacts(
+  layout: Layout,
+  context: CallContext,
+  facts: Fact[],
+): void {
+  for (const fact of facts) {
+    if (isDeclared(layout, undefined, fact)) continue;
+
+    const warn = isAssumed(layout, context, fact)
+      ? warnAboutAssumption
+      : warnAboutRefusal;
+    warn(context, describeFact(layout, fact));
+  }
+}
+
+/** Whether a PATCH or a function counts as partial, because the user cannot declare that. */
+function isAssumed(layout: Layout, context: CallContext, fact: Fact): boolean {
+  const hasDefault = fact === "updateBody" || isPatchFact(layout, fact);
+  return hasDefault && isUneditable(context);
+}
+
+/** Whether a fact says what a PATCH does with omitted fields. */
+export function isPatchFact(layout: Layout, fact: Fact): boolean {
+  return fact === "merge" && layout.getStep("update").method === "PATCH";
 }
 
 /**
@@ -63,15 +110,19 @@ export function findMissingFacts(
   const searches = read === "collection" || (unique.length > 0 && !overwrite);
   const updatable = getUpdatableSchemas(layout);
   const hasUnreadable = !canRead || layout.writeOnlyNames.length > 0 ||
-    updatable.some((schema) => containsUnreadable(schema));
+    updatable.some((schema) => contains(schema, (it) => it.is("x-unreadable")));
+  const mayBePartial = layout.isPartial ||
+    !isDeclared(layout, options, "merge");
 
   const isNeeded: Record<Fact, boolean> = {
     verifyPath: Boolean(options) && [read, definition.delete].some(isRequest),
     paging: Boolean(options) && searches && typeof list !== "function",
     merge: updatable.length > 0,
     // With a single value to change, no update has an unchanged one.
-    omitUnchanged: layout.isPartial && isDeclared(layout, options, "merge") &&
-      hasUnreadable && updatable.length > 1,
+    omitUnchanged: mayBePartial && hasUnreadable && updatable.length > 1,
+    updateBody: readsBody(definition) && updatable.length > 0 &&
+      (getWholeOnlyProps(layout).length > 0 ||
+        contains(layout.props, (schema) => schema.isComputed)),
     overwrite: layout.mayDeleteForeignSingleton,
   };
 
@@ -95,9 +146,9 @@ function isDeclared(
     case "paging":
       return layout.getPaging(options).style !== undefined;
     case "merge": {
-      const { method, merge, mergePatch, partial } = layout.getStep("update");
-      return !hasUpdateRequest(definition) || method === "PATCH" ||
-        merge !== undefined || Boolean(partial || mergePatch);
+      const { merge, mergePatch, partial } = layout.getStep("update");
+      return !hasUpdateRequest(definition) || merge !== undefined ||
+        Boolean(partial || mergePatch);
     }
     default:
       return definition[fact] !== undefined;
@@ -106,10 +157,8 @@ function isDeclared(
 
 /** Explains the risk of a missing fact, and shows the lines that declare it. */
 function describeFact(layout: Layout, fact: Fact): MissingFact {
-  const explain = (problem: string, ...hints: string[]): MissingFact => ({
-    summary: `Missing option \`${fact}\``,
-    detail: [`${problem}\n`, ...hints].join("\nhint: "),
-  });
+  const explain = (risk: string, ...hints: string[]): MissingFact =>
+    explainFact(fact, risk, ...hints);
 
   switch (fact) {
     case "verifyPath":
@@ -133,13 +182,20 @@ function describeFact(layout: Layout, fact: Fact): MissingFact {
         `if the server erases them, ${set("merge: true")} to send them back`,
         `if the props are the whole object, ${set("merge: false")}`,
         `if the server keeps them, ${set("partial: true")}`,
+        "to find out, run `denobridge check --probe --fix` against a test server",
       );
     }
     case "omitUnchanged":
       return explain(
-        "An update that repeats an unreadable, write-only or masked value undoes a change on the server, such as a new password.",
+        "A partial update that repeats an unreadable, write-only or masked value undoes a change on the server, such as a new password.",
         "if the server keeps the fields that an update omits, add `omitUnchanged: true` to the resource",
         "if the server erases or requires them, add `omitUnchanged: false`",
+      );
+    case "updateBody":
+      return explain(
+        "The `body` of the `update` function can leave out the props that an update does not change, and the server may then reset them.",
+        'if the function sends the whole object, as with a PUT, add `updateBody: "whole"` to the resource',
+        'if the server keeps omitted fields, add `updateBody: "partial"`',
       );
     case "overwrite":
       return explain(
@@ -175,11 +231,16 @@ function getUpdatableSchemas(layout: Layout): SchemaCursor[] {
   return names.map((name) => layout.props.child(name));
 }
 
-function containsUnreadable(schema: SchemaCursor, depth = 0): boolean {
-  if (schema.is("x-unreadable")) return true;
+/** Whether `schema`, or one inside it, passes `test`. */
+function contains(
+  schema: SchemaCursor,
+  test: (schema: SchemaCursor) => boolean,
+  depth = 0,
+): boolean {
+  if (test(schema)) return true;
   if (depth === MAX_DEPTH) return false;
 
   return [...schema.fields, 0].some((key) =>
-    containsUnreadable(schema.child(key), depth + 1)
+    contains(schema.child(key), test, depth + 1)
   );
 }

@@ -346,7 +346,7 @@ export class Fields {
     const candidates = repeatsServerValues ? serverValue : [];
 
     const apiNames = this.#getNestedNames(schema.child(0));
-    const matches = findCounterparts(items, candidates, apiNames);
+    const matches = findCounterparts(items, candidates, apiNames, isMerge);
 
     return items.map((value, index) => {
       const change = { value, isMerge, serverValue: matches[index] };

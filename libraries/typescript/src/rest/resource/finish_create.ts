@@ -14,6 +14,7 @@ import {
   type PlainObject,
 } from "../../values/values.ts";
 import { ensureUnwrapped } from "./absent_props.ts";
+import { getRepeatedProps, reportChosenProps } from "./chosen_props.ts";
 import {
   type JobStatus,
   needsFinalRead,
@@ -70,7 +71,12 @@ export async function finishCreate(
   let latest = read ?? created.object;
   if (requestsUpdate(remote) || !isSameJson(initialProps, remote.props)) {
     const unread = read ? undefined : created.object;
-    const updated = await updateNewObject(remote, initialProps, unread);
+    const issued = getRepeatedProps(remote, created.object);
+    const updated = await updateNewObject(
+      remote.withId(remote.id, { ...remote.props, ...issued }),
+      { ...initialProps, ...issued },
+      unread,
+    );
     responses.unshift(updated.response);
 
     const { canRead, definition } = remote.layout;
@@ -88,8 +94,13 @@ export async function finishCreate(
   }
   if (isRecord(latest)) await reportRespellings(remote, {}, latest);
 
+  reportChosenProps(remote, responses);
+
   const objects = read ? [read, ...responses] : responses;
-  const state = extractOutputs(remote, objects, responses);
+
+  // An issued key may lie beside the wrapped object.
+  const issuers = [...responses, created.response?.body];
+  const state = extractOutputs(remote, objects, issuers);
   return { object: objects[0], state };
 }
 
@@ -103,7 +114,7 @@ export function mayNeedUpdate(remote: Remote): boolean {
 }
 
 /** Whether an option makes an update follow the create. */
-function requestsUpdate({ layout, props }: Remote): boolean {
+export function requestsUpdate({ layout, props }: Remote): boolean {
   const { updateAfterCreate, updateOnly = [] } = layout.definition;
   if (updateAfterCreate) return true;
 
@@ -142,7 +153,7 @@ async function waitUntilVisible(remote: Remote): Promise<PlainObject | null> {
     );
   }
   const detail =
-    `The server accepted the create, but does not return "${remote.id}". The next refresh may treat it as deleted.\n\n` +
+    `The server accepted the create, but does not return "${remote.id}".\n\n` +
     `hint: check ${options}, or raise \`lag\``;
   rejectWrite(remote, [{ summary, detail }]);
   return null;

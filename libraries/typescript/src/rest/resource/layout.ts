@@ -288,9 +288,14 @@ export class Layout {
 
   /** Whether a step's request stands for the whole object, and not for changes. */
   sendsWholeObject(name: "create" | "update"): boolean {
+    const { update, updateBody } = this.definition;
+    if (name === "update" && typeof update === "function") {
+      return updateBody === "whole";
+    }
+
     const { method, merge, mergePatch, partial } = this.getStep(name);
     if (merge) return true;
-    if (partial || mergePatch || method === "PATCH") return false;
+    if (partial || mergePatch) return false;
 
     return method === "PUT" || merge === false;
   }
@@ -456,8 +461,17 @@ function withStoredOptions(definition: AnyDefinition): AnyDefinition {
   const { update: storedUpdate } = storedOptions;
   if (typeof storedUpdate === "object" && hasUpdateRequest(definition)) {
     const ownUpdate = parseStepOptions(definition, "update");
+
+    // The check has only tested the stored method.
+    const methods = [storedUpdate.method, ownUpdate.method];
+    const [tested, own] = methods.map((method) => method?.toUpperCase());
+    if (tested && own && tested !== own) return merged;
+
     merged.update = { ...storedUpdate, ...ownUpdate };
     if (storedUpdate.merge && !ownUpdate.partial) merged.update.merge = true;
+    if (ownUpdate.merge !== undefined) {
+      merged.update.partial = ownUpdate.partial;
+    }
   }
   return merged;
 }

@@ -78,8 +78,23 @@ export function findPlannedOmissions(
   return toOmissions(layout, context, findEnclosedPaths(layout, context));
 }
 
+/** Whether a planned update has a value that `omitUnchanged` would leave out. */
+export function plansUnchangedValue(
+  layout: Layout,
+  context: CallContext,
+  props: PlainObject,
+): boolean {
+  if (!layout.isPartial) return false;
+  if (getChild(context[rawRequest], "writeOnlyChanged") === false) return true;
+
+  const paths = findSetUnreadablePaths({ context, layout, props });
+  return toOmissions(layout, context, paths).length > 0;
+}
+
 /** Returns the paths of the unreadable and write-only values that are set. */
-function findSetUnreadablePaths({ context, layout, props }: Remote): Step[][] {
+function findSetUnreadablePaths(
+  { context, layout, props }: Pick<Remote, "context" | "layout" | "props">,
+): Step[][] {
   const isInUpdate = (name: string): boolean =>
     layout.isWritten(name) && isSent(layout, "update", name);
 

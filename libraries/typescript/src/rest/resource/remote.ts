@@ -178,7 +178,13 @@ export class Remote {
     const customStep = this.layout.definition[name];
     if (typeof customStep !== "function") return await this.#send(name, input);
 
-    const request = this.#createStepRequest(input);
+    // A function may build its request from the props instead.
+    const request = new Proxy(this.#createStepRequest(input), {
+      get(target, key) {
+        if (key === "body") input.checkBody?.(target.body);
+        return Reflect.get(target, key);
+      },
+    });
     return { object: await customStep(request) };
   }
 

@@ -16,6 +16,7 @@ import {
   type ReadContext,
 } from "../../protocol/context.ts";
 import type { Diagnostic } from "../../errors/diagnostics.ts";
+import { plansUpdate } from "../../components/lifecycle.ts";
 import type { Fixes } from "../../components/fixes.ts";
 import type { JsonSchema } from "../../json_schema.ts";
 import {
@@ -47,14 +48,19 @@ import { deleteObject } from "./delete.ts";
 import { describeResource } from "./describe.ts";
 import { refreshProps, warnAboutDrift } from "./drift.ts";
 import { CharsetError } from "../client/error.ts";
-import { findMissingFacts, requireFact } from "./facts.ts";
+import {
+  findMissingFacts,
+  getUpdateFacts,
+  requireFact,
+  warnAboutMissingFacts,
+} from "./facts.ts";
 import { isReplacedBySchema, warnAboutCreateOnlyProps } from "./immutable.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { SharedListings } from "./listings.ts";
 import { mayStayUnset } from "./masked_writes.ts";
 import { warnAboutMisplacedProps } from "./misplaced.ts";
 import { losesIdOrSecret, MISTYPED_OUTPUT_ADVICE } from "./mistyped.ts";
-import { findPlannedOmissions } from "./omissions.ts";
+import { findPlannedOmissions, plansUnchangedValue } from "./omissions.ts";
 import type { Json } from "../client/options.ts";
 import { warnIfRecreated } from "./recreation.ts";
 import { createClient, type ReadResult as Read, Remote } from "./remote.ts";
@@ -333,6 +339,18 @@ function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
       context,
     );
     warnAboutCreateOnlyProps(layout, plannedProps, currentProps, planContext);
+    if (
+      !isReplaced && !layout.check &&
+      plansUpdate(layout.definition, context, changes)
+    ) {
+      const facts = getUpdateFacts(layout, plannedProps);
+      const sent = withoutUnrecordedDefaults(layout, context, plannedProps);
+      if (plansUnchangedValue(layout, context, sent)) {
+        facts.push("omitUnchanged");
+      }
+      warnAboutMissingFacts(layout, context, facts);
+    }
+
     const warnings = isReplaced || isTrial
       ? []
       : findUpdateWarnings(layout, context);

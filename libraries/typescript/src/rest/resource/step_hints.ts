@@ -5,6 +5,7 @@
  */
 
 import { RestError } from "../client/error.ts";
+import { isRecord } from "../../values/values.ts";
 import type { Layout, StepName } from "./layout.ts";
 
 /** Method Not Allowed, and Unsupported Media Type for a PATCH. */
@@ -48,7 +49,12 @@ export function withStepHint(
     error.status === 404;
   const isRejected = lacksCollection || REJECTIONS.includes(error.status);
 
-  if (isRejected && definition[step] === undefined && HINTS[step]) {
+  // A fact such as `partial` does not choose the request.
+  const declared = definition[step];
+  const isDefault = declared === undefined ||
+    (isRecord(declared) && declared.partial && !declared.method);
+
+  if (isRejected && isDefault && HINTS[step]) {
     error.message += `\nhint: ${HINTS[step]}`;
   }
   return error;

@@ -17,6 +17,7 @@ import {
 } from "../../values/values.ts";
 import { ensureUnwrapped } from "./absent_props.ts";
 import { ensureIdUnchanged } from "./changed_id.ts";
+import { reportChosenProps } from "./chosen_props.ts";
 import { addSecrets } from "../client/client.ts";
 import {
   type JobStatus,
@@ -34,7 +35,7 @@ import {
 import { findDriftedProps } from "./drift.ts";
 import { warnAboutErasedFields } from "./erasures.ts";
 import { isUnreadable } from "../client/error.ts";
-import { requireFact } from "./facts.ts";
+import { getUpdateFacts, requireFact } from "./facts.ts";
 import { ensureUpdatable } from "./immutable.ts";
 import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
 import {
@@ -83,7 +84,10 @@ export async function updateObject(
     return await keepOutputs(remote, currentState);
   }
 
-  requireFact(remote, "merge", "Nothing was updated.");
+  for (const fact of getUpdateFacts(remote.layout, remote.props)) {
+    requireFact(remote, fact, "Nothing was updated.");
+  }
+
   warnAboutPatchedNulls(remote, currentProps);
   await remote.lock();
 
@@ -121,6 +125,7 @@ export async function updateObject(
   }
 
   const responses = [updated.object];
+  reportChosenProps(remote, responses);
   if (!needsFinalRead(remote, updated.object, jobStatus)) {
     return extractOutputs(remote, responses, responses, currentState);
   }

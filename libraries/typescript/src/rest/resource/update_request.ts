@@ -8,12 +8,14 @@ import { ensureStillExists } from "../../define/guards.ts";
 import type { PlainObject } from "../../values/values.ts";
 import { createRequestBody } from "./conversion.ts";
 import { RestError } from "../client/error.ts";
+import { requireFact } from "./facts.ts";
 import { omitsServerValue } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import { ensureNoCopiedMask } from "./masked_writes.ts";
 import { createMergedBody } from "./merge.ts";
 import type { RestResponse } from "../client/options.ts";
 import type { ReadResult, Remote, StepResult } from "./remote.ts";
+import { hasPartialBody, readsBody } from "./update_function.ts";
 
 /**
  * How often a merge is tried if the object changes between its read and its
@@ -52,7 +54,14 @@ export async function sendUpdate(
   }
 
   const body = createRequestBody(remote, "update", currentProps);
-  return await remote.run("update", { body, currentProps });
+  const checkBody = (): void => {
+    // If the source shows the read, the update has begun with this test.
+    const { layout, props } = remote;
+    if (readsBody(layout.definition) || !hasPartialBody(layout, props)) return;
+
+    requireFact(remote, "updateBody", "The update was stopped.");
+  };
+  return await remote.run("update", { body, currentProps, checkBody });
 }
 
 /**

@@ -53,6 +53,7 @@ const RESOURCE_OPTIONS: (keyof AnyDefinition & string)[] = [
   "unwrap",
   "update",
   "updateAfterCreate",
+  "updateBody",
   "updateOnly",
   "verifyPath",
 ];
@@ -92,6 +93,12 @@ export function getDefinitionWarnings(layout: Layout): Problem[] {
   const hasCreateFunction = typeof definition.create === "function";
   if (definition.exists !== undefined && hasCreateFunction) {
     warnings.push("`exists` applies only to the errors of a `create` function");
+  }
+
+  if (definition.updateBody && typeof definition.update !== "function") {
+    warnings.push(
+      "`updateBody` applies only to an `update` function\nhint: set `merge` or `partial` in `update`",
+    );
   }
 
   const { replaceOnChange } = definition;
@@ -215,6 +222,10 @@ export function validateDefinition(layout: Layout): void {
     throw new Error(
       `The collection's placeholder {${undeclaredParent}} must be a prop`,
     );
+  }
+
+  if (![undefined, "whole", "partial"].includes(definition.updateBody)) {
+    throw new Error('Invalid `updateBody`: expected "whole" or "partial"');
   }
 
   validatePlaceholders(layout);

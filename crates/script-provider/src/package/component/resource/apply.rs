@@ -13,14 +13,16 @@ use super::super::diagnostics;
 use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use super::change::ObjectChange;
 use super::read::{has_library_issues, into_warning};
+use super::returned_outputs::Exchange;
 use super::{TypedResource, attribute, hidden_values};
 use crate::client::protocol::Origin;
 use crate::client::{Script, ScriptMethod};
+use crate::lifecycle::object::CHOSEN_PROPS;
 use crate::lifecycle::recovery::{self, Comparison, Created};
 use crate::lifecycle::write_only::{lacks_record, store_hash};
 use crate::lifecycle::{self, PRIVATE};
 use crate::package::rules::{
-    Comparator, FunctionCache, Planner, SchemaNode, merge_outputs, restore_unreadable_values, visible_part,
+    Comparator, FunctionCache, Planner, SchemaNode, merge_outputs, restore_omitted_values, visible_part,
     with_generated_defaults,
 };
 
@@ -34,6 +36,17 @@ struct MergedFields {
     mispredicted: Vec<Path>,
     /// The missing server-chosen props that only `read` returns.
     unread: Vec<Path>,
+}
+
+/// The source of the values that fill a plan.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    /// The outputs of a write. They must also match the known values of the plan.
+    Outputs,
+    /// The props that a create returns.
+    NewProps,
+    /// The props that an update or a read returns. They may have a mask in place of an unreadable value.
+    LaterProps,
 }
 
 /// A create or update that calls the script.
@@ -194,13 +207,15 @@ impl TypedResource {
         let fields = self.complete_fields(context, operation, &merged).await;
         let visible = self.store_fields(context, operation, &fields, &change.omitted, private, &mut diagnostics).await;
 
+        let object = layout.with_fields(&self.with_builtin_attributes(planned.clone(), &result), &visible);
+        let exchange = Exchange { stored: &operation.stored_fields, result: &result, object: &object, is_write: true };
+        diagnostics.extend(self.record_returned_outputs(context, exchange, private).await);
+
         // An adopted object would be tainted by an error, and then replaced.
         if adopted.is_some() && diagnostics.has_errors() {
             return Err(diagnostics);
         }
-
-        let object = self.with_builtin_attributes(planned.clone(), &result);
-        Ok(Outcome { state: Some(layout.with_fields(&object, &visible)), diagnostics })
+        Ok(Outcome { state: Some(object), diagnostics })
     }
 
     /// Starts the private data of a created or adopted object.
@@ -211,7 +226,7 @@ impl TypedResource {
         diagnostics.extend(self.start_created_props(is_adopted, private).err());
     }
 
-    /// Fills the next fields from the script's result, and from `read` if the result lacks a server-chosen prop.
+    /// Fills the next fields from the script's outputs, then from `read`, then from the props of the result.
     async fn collect_fields(
         &self,
         context: &Context,
@@ -224,24 +239,34 @@ impl TypedResource {
         let Operation { config, next_fields, .. } = operation;
         let method = operation.method().name();
 
-        let merged = self.merge_response(context, config, next_fields, &self.output_fields(result), true).await;
+        let outputs = self.output_fields(result);
+        let mut merged = self.merge_response(context, config, next_fields, &outputs, Source::Outputs).await;
         if !diagnostics.has_errors() {
             diagnostics.extend(merged.mispredicted.iter().map(|path| self.inconsistent_result_error(path, method)));
         }
-        if merged.unread.is_empty() || diagnostics.has_errors() {
-            return merged.fields;
+
+        let mut has_failed_read = false;
+        if !merged.unread.is_empty() && !diagnostics.has_errors() {
+            // The write succeeded, so read errors become warnings.
+            let outcome = self.read_back(context, script, result, private).await;
+            let read_diagnostics = self.component.layout.remap_diagnostics(outcome.diagnostics);
+            diagnostics.extend(read_diagnostics.into_iter().map(into_warning));
+
+            has_failed_read = outcome.state.is_none();
+            if let Some(remote) = outcome.state {
+                let props = attribute(&remote, "props");
+                merged = self.merge_response(context, config, &merged.fields, props, Source::LaterProps).await;
+            }
         }
 
-        // The write succeeded, so read errors become warnings.
-        let outcome = self.read_back(context, script, result, private).await;
-        let read_diagnostics = self.component.layout.remap_diagnostics(outcome.diagnostics);
-        diagnostics.extend(read_diagnostics.into_iter().map(into_warning));
-
-        let Some(remote) = outcome.state else {
+        if let Some(props) = result.attribute(CHOSEN_PROPS) {
+            let source = if operation.prior.is_null() { Source::NewProps } else { Source::LaterProps };
+            merged = self.merge_response(context, config, &merged.fields, props, source).await;
+        }
+        if has_failed_read && !merged.unread.is_empty() {
             diagnostics.push(diagnostics::failed_read_warning(&merged.unread, &self.component.script.file, method));
-            return merged.fields;
-        };
-        self.merge_response(context, config, &merged.fields, attribute(&remote, "props"), false).await.fields
+        }
+        merged.fields
     }
 
     /// Fills in the values that no response contained.
@@ -250,7 +275,7 @@ impl TypedResource {
         let object = self.component.layout.with_fields(config, fields);
 
         let restore = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
-            restore_unreadable_values(comparator, root, stored_fields, fields)
+            restore_omitted_values(comparator, root, stored_fields, fields)
         };
         let restored = self.evaluate_with_fallback(context, &[config, prior, &object], restore).await;
 
@@ -347,15 +372,13 @@ impl TypedResource {
     }
 
     /// Fills the unknown values of `planned` from `returned`.
-    ///
-    /// If `verify` is set, known values are compared too, and those that differ are recorded as mispredicted.
     async fn merge_response(
         &self,
         context: &Context,
         config: &Value,
         planned: &Value,
         returned: &Value,
-        verify: bool,
+        source: Source,
     ) -> MergedFields {
         let layout = &self.component.layout;
         let configured = layout.to_fields(config);
@@ -369,9 +392,10 @@ impl TypedResource {
                     // A value that the server has yet to choose is therefore null there instead of unknown.
                     let is_pending = !planned.is_wholly_known() || (node.shape.is_none() && planned.is_null());
 
-                    // For an unreadable field, a value from `read` or an empty string is not the real value.
-                    let is_placeholder =
-                        |returned: &Value| node.is_unreadable() && (!verify || returned.as_str() == Some(""));
+                    // For an unreadable field, a later value or an empty string is not the real value.
+                    let is_placeholder = |returned: &Value| {
+                        node.is_unreadable() && (source == Source::LaterProps || returned.as_str() == Some(""))
+                    };
 
                     if let Some(returned) = returned
                         && !returned.is_null()
@@ -380,10 +404,19 @@ impl TypedResource {
                         if is_pending {
                             return returned.clone();
                         }
-                        if verify && !comparator.equal(node, planned, returned) {
+                        if source == Source::Outputs && !comparator.equal(node, planned, returned) {
                             mispredicted.push(node.path.clone());
                             return returned.clone();
                         }
+                    }
+
+                    // Only an explicit null removes a stored secret.
+                    if let Some(null) = returned.filter(|value| value.is_null() && source == Source::Outputs)
+                        && is_pending
+                        && node.holds_secret()
+                        && !node.is_required_output()
+                    {
+                        return null.clone();
                     }
 
                     // The response lacks this server-chosen prop, but `read` may return it.

@@ -45,7 +45,7 @@ impl TypedResource {
         let layout = &self.component.layout;
         let fields = hidden_values::load_fields(layout, object, private);
         let object = layout.with_fields(object, &fields);
-        self.to_object(&object, omitted)
+        self.with_returned_outputs(self.to_object(&object, omitted), &fields, private)
     }
 
     /// Converts a create or an update to the script's format.
@@ -68,7 +68,11 @@ impl TypedResource {
         let without_default = layout.missing_props(&defaults);
         let mut omitted = layout.omitted_props(config);
         omitted.retain(|name| {
-            let was_server_chosen = prior.is_null() || prior_omitted.contains(name);
+            let prop = layout.props.iter().find(|prop| *prop.terraform == **name);
+            let is_issued = prop.is_some_and(|prop| root.nested_attribute(&prop.script).is_issued_once())
+                && !attribute(prior, name).is_null();
+
+            let was_server_chosen = !is_issued && (prior.is_null() || prior_omitted.contains(name));
             !attribute(planned, name).is_wholly_known() || (was_server_chosen && without_default.contains(name))
         });
 
@@ -106,8 +110,9 @@ impl TypedResource {
         } else {
             // Keep a prop that the user configured before or configures now, so that the script sees its old value.
             let still_omitted = &prior_omitted & &omitted;
-            let stored = layout.with_fields(prior, &hidden_values::load_fields(layout, prior, private));
-            strip_pending(convert(&stored, &still_omitted))
+            let fields = hidden_values::load_fields(layout, prior, private);
+            let stored = convert(&layout.with_fields(prior, &fields), &still_omitted);
+            strip_pending(self.with_returned_outputs(stored, &fields, private))
         };
 
         ObjectChange { config, prior, planned: strip_pending(next.clone()), omitted }

@@ -17,6 +17,7 @@ mod renamed_records;
 mod renames;
 mod replacement;
 mod resets;
+mod returned_outputs;
 mod server;
 mod stripped_props;
 mod takeover;
@@ -190,6 +191,7 @@ impl ErasedResource for TypedResource {
         };
         let private = &private;
         let delete = |context| async move {
+            let prior = self.with_missing_outputs(&context, &script, prior, private).await;
             let compare = |found, created| self.compare_created(&context, created, found);
             let diagnostics = lifecycle::delete(&context, &script, Delete { prior, private }, compare).await;
             Outcome { state: None, diagnostics }

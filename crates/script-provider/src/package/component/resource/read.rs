@@ -11,14 +11,17 @@ use denobridge_framework::{Context, Outcome, PrivateData};
 
 use super::super::diagnostics;
 use super::super::layout::OmittedProps;
+use super::returned_outputs::Exchange;
 use super::{TypedResource, attribute, hidden_values};
 use crate::client::protocol::Origin;
-use crate::client::{self, ScriptMethod};
+use crate::client::{self, Script, ScriptMethod};
+use crate::lifecycle::object::STATE_ATTRIBUTES;
 use crate::lifecycle::{self, PRIVATE};
 use crate::package::rules::{
     Comparator, FunctionCache, SchemaNode, find_reset_props, merge_remote, visible_part, with_fallback,
+    with_omitted_secrets,
 };
-use crate::package::schema::{OnMissing, TypeMismatch, convert_field, convert_nested};
+use crate::package::schema::{OnMissing, Property, TypeMismatch, convert_field, convert_nested};
 
 impl TypedResource {
     pub(super) async fn refresh(&self, context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostics> {
@@ -60,7 +63,7 @@ impl TypedResource {
         };
 
         // The script is not called while provider settings are unknown, so there is nothing to merge.
-        if script.runner.has_unknown_settings() && !is_imported {
+        if (script.runner.has_unknown_settings() && !is_imported) || lifecycle::is_missed(private) {
             return Ok(Outcome { state: Some(state), diagnostics });
         }
 
@@ -82,6 +85,7 @@ impl TypedResource {
         let prior = hidden_values::load_fields(layout, prior_state, private);
         let merge = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
             let remote = self.remote_fields(comparator, &result, &omitted);
+            let remote = with_omitted_secrets(comparator, root, &prior, &remote);
             (merge_remote(comparator, root, &prior, &remote), find_reset_props(comparator, root, &prior, &remote))
         };
         let converted = self.to_attributes(&result);
@@ -104,6 +108,9 @@ impl TypedResource {
         } else {
             layout.with_output_names(object)
         };
+
+        let exchange = Exchange { stored: &prior, result: &result, object: &object, is_write: false };
+        diagnostics.extend(self.record_returned_outputs(context, exchange, private).await);
 
         // Drop the marks that were only added for redaction.
         Ok(Outcome { state: Some(carry_marks(&state, object.without_marks_deep())), diagnostics })
@@ -128,6 +135,40 @@ impl TypedResource {
         Ok(outcome.state.map(|remote| self.to_attributes(&remote)))
     }
 
+    /// Completes the outputs of a script's `object` with a read, if it has none or its create has failed.
+    pub(super) async fn with_missing_outputs(
+        &self,
+        context: &Context,
+        script: &Script,
+        object: Value,
+        private: &PrivateData,
+    ) -> Value {
+        let layout = &self.component.layout;
+        let stored = self.output_fields(&object);
+
+        // An output with a prop's name has the configured value, even after a failed create.
+        let is_prop = |output: &&Property| layout.props.iter().any(|prop| prop.script == output.script);
+        let outputs = layout.state.iter().chain(&layout.sensitive);
+        let own_values =
+            Vec::from_iter(outputs.clone().filter(|it| !is_prop(it)).map(|it| attribute(&stored, &it.script)));
+
+        let is_empty = !own_values.is_empty() && own_values.into_iter().all(Value::is_null);
+        let is_partial = outputs.count() > 0 && lifecycle::is_unseen(private);
+        if !is_empty && !is_partial {
+            return object;
+        }
+        let Some(found) = lifecycle::read_before_delete(context, script, &object, private).await else { return object };
+
+        let functions = FunctionCache::default();
+        let fields =
+            with_fallback(Comparator::new(&functions), &layout.rules.root(), &self.output_fields(&found), &stored);
+        let marked =
+            self.to_object(&layout.with_fields(&empty_block(&self.schema.block), &fields), &OmittedProps::new());
+        STATE_ATTRIBUTES
+            .iter()
+            .fold(object, |object, name| object.with_attribute(*name, attribute(&marked, name).clone()))
+    }
+
     /// Combines the props and outputs of a script's object. For a server-chosen prop, the output takes precedence.
     pub(super) fn remote_fields(
         &self,
@@ -148,7 +189,11 @@ impl TypedResource {
                 let value = attribute(script_object, "props").attribute(&property.script)?;
                 Some((Arc::clone(&property.script), value.clone()))
             });
-        with_fallback(comparator, &layout.rules.root(), &Value::object(props), &outputs)
+
+        // Only an explicit null removes a stored secret.
+        let nulls = outputs.as_entries().into_iter().flatten().filter(|(_, value)| value.is_null());
+        let fields = nulls.map(|(name, null)| (Arc::clone(name), null.clone())).chain(props);
+        with_fallback(comparator, &layout.rules.root(), &Value::object(fields), &outputs)
     }
 
     /// Returns the declared fields of a script object's state and sensitive state.
@@ -157,8 +202,8 @@ impl TypedResource {
         for (name, properties) in self.component.layout.output_properties() {
             let state = attribute(script_object, name);
             for property in properties {
-                let value = attribute(state, &property.script).clone();
-                fields.push((Arc::clone(&property.script), value));
+                let value = state.attribute(&property.script).cloned();
+                fields.extend(value.map(|value| (Arc::clone(&property.script), value)));
             }
         }
         Value::object(fields)

@@ -1,0 +1,100 @@
+/**
+ * Reports the values that the response to a write has. A server returns a key
+ * that it has issued only there.
+ *
+ * @module
+ */
+
+import { DiagnosticsError } from "../../errors/diagnostics.ts";
+import { extraResult } from "../../protocol/context.ts";
+import { toStateFields } from "../../protocol/wire.ts";
+import { isEmpty, type PlainObject, toRecord } from "../../values/values.ts";
+import { readOutputs } from "./conversion.ts";
+import { omitsServerValue } from "./fields.ts";
+import { getReason } from "./lost_create.ts";
+import { unmask } from "./masks.ts";
+import type { Remote, StepResult } from "./remote.ts";
+
+/** Adds `props` to the result of the call. The latest of `responses` comes first. */
+export function reportChosenProps(remote: Remote, responses: unknown[]): void {
+  const props = readChosenProps(remote, responses);
+  if (isEmpty(props)) return;
+
+  Object.assign(remote.context[extraResult] ?? {}, { props });
+}
+
+/**
+ * Returns the error of a create that has failed after its request. If no read
+ * can return a value of the response, the call's result keeps that value.
+ */
+export function withIssuedValues(
+  remote: Remote,
+  { object, response }: StepResult,
+  error: unknown,
+): unknown {
+  const { context, layout } = remote;
+  const props = readChosenProps(remote, [object]);
+  const outputs = toRecord(readOutputs(remote, [], [object, response?.body]));
+
+  const groups = [
+    { schema: layout.props, values: props },
+    { schema: layout.state, values: outputs },
+    { schema: layout.state.child("sensitive"), values: outputs.sensitive },
+  ];
+  const hasIssued = groups.some(({ schema, values }) =>
+    Object.keys(toRecord(values)).some((name) =>
+      schema.child(name).is("x-unreadable")
+    )
+  );
+  if (!hasIssued) return error;
+
+  Object.assign(context[extraResult] ?? {}, { props }, toStateFields(outputs));
+  if (error instanceof DiagnosticsError) return error;
+
+  // Only a result can hold values besides the ID.
+  return new DiagnosticsError([{
+    severity: "error",
+    summary: "Failed to create resource",
+    detail: getReason(error),
+  }]);
+}
+
+/** Returns the unreadable props of a create's `response` that a whole body would erase. */
+export function getRepeatedProps(
+  remote: Remote,
+  response: unknown,
+): PlainObject {
+  const { layout } = remote;
+  if (!layout.sendsWholeObject("update")) return {};
+
+  const chosen = Object.entries(readChosenProps(remote, [response]));
+  return Object.fromEntries(
+    chosen.filter(([name]) => layout.props.child(name).is("x-unreadable")),
+  );
+}
+
+function readChosenProps(
+  { fields, layout, props }: Remote,
+  responses: unknown[],
+): PlainObject {
+  const chosen = layout.propNames.flatMap((name) => {
+    const schema = layout.props.child(name);
+    const configured = props?.[name];
+    if (!omitsServerValue(schema, configured)) return [];
+
+    const values = responses.map((response) =>
+      unmask(
+        schema,
+        fields.read(response, name, schema, configured),
+        configured,
+      )
+    );
+
+    // A later response may have only a preview of an issued key.
+    if (schema.is("x-unreadable")) values.reverse();
+    const value = values.find((value) => !isEmpty(value));
+    return value === undefined ? [] : [[name, value]];
+  });
+
+  return Object.fromEntries(chosen);
+}

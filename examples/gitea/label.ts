@@ -8,8 +8,8 @@ const label = { owner, repository: { $parent: "repository.name" }, name: "a" };
 export default new RestResource(api, {
   path: "/repos/{owner}/{repository}/labels/{id}",
   unique: ["name"],
-  // Gitea keeps the fields that a label's PATCH omits.
-  update: { partial: true },
+  // Gitea unarchives a label if a PATCH omits `is_archived`.
+  update: { method: "PATCH", merge: true },
   props: z.object({
     owner: z.string(),
     repository: z.string(),

@@ -120,6 +120,9 @@ fn merge(target: &mut Map<String, Json>, added: &Map<String, Json>) {
         let existing = target.entry(name).or_insert_with(|| value.clone());
         if let ("update", Json::Object(existing), Json::Object(added)) = (name.as_str(), &mut *existing, value) {
             merge(existing, added);
+            if existing.get("merge") == Some(&Json::Bool(true)) {
+                existing.shift_remove("partial");
+            }
         } else if name == OMIT_UNCHANGED && *value == false {
             existing.clone_from(value);
         } else if existing != value && matches!(name.as_str(), "x-equality" | "createOnly") {

@@ -76,6 +76,17 @@ Deno.test("reports a command that lacks the `env` permission", async () => {
   deepEqual((await call(child, "read", "variables")).refusals, []);
 });
 
+Deno.test("denying `run` covers a command that Deno does not name", async () => {
+  for (const flag of ["--deny-run", "--deny-run=false"]) {
+    await using child = new Child(CAUGHT, "--no-prompt", "--allow-read", flag);
+    await call(child, "read", "execFile");
+
+    const next = await child.call("read", { props: { name: "variables" } });
+    const isStopped = JSON.stringify(next).includes("command-denied");
+    equal(isStopped, flag !== "--deny-run", flag);
+  }
+});
+
 Deno.test("a failed configure names a command that is not granted", async () => {
   for (const flag of ["--allow-env", "--deny-run=true", "--allow-run=true"]) {
     await using child = new Child(CAUGHT, "--no-prompt", flag);

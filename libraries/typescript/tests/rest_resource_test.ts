@@ -440,6 +440,23 @@ Deno.test("a merge matches each list element at most once", async () => {
   );
 });
 
+Deno.test("another name does not hide a secret in the ID", async () => {
+  await using server = store();
+  const token = z.string().meta({ "x-sensitive": true });
+
+  for (const field of ["id", "secret"]) {
+    const provider = new RestResource(apiOf(server), {
+      path: "/keys/{id}",
+      props: z.object({ name: z.string() }),
+      state: z.object({ token }),
+      fields: { token: field },
+    });
+
+    const schema = JSON.stringify(await call(provider, "schema", {}));
+    equal(schema.includes("The ID contains `token`"), field === "id");
+  }
+});
+
 Deno.test("a sensitive placeholder is an error of the schema only", async () => {
   await using server = store({ "/keys/k": { value: "k" } });
 

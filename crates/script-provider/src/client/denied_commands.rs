@@ -39,10 +39,8 @@ impl<'s> DeniedCommand<'s> {
         });
 
         let permissions = &script.spec.permissions;
-        let is_optional = match &error {
-            Some(error) => error.deny_list_advice(permissions).is_some(),
-            None => permissions.deny.iter().any(|entry| entry == "run" || entry == "all"),
-        };
+        let is_optional = permissions.deny.iter().any(|entry| entry == "run" || entry == "all")
+            || error.as_ref().is_some_and(|error| error.deny_list_advice(permissions).is_some());
         (!is_optional).then_some(Self { script, message, error })
     }
 
@@ -80,8 +78,11 @@ impl<'s> DeniedCommand<'s> {
 
         let owner_hint = self.script.runner.owner.as_ref().and_then(|owner| owner.hint(error));
         let grant_hint = owner_hint.or_else(|| error.advice().map(|advice| HintLine(advice).to_string()));
+
+        // `node:child_process` needs other permissions before Deno sees the program.
+        let denial = if denied.permission == "run" { entry.as_str() } else { "run" };
         let deny_hint =
-            HintLine(format!("if the script works without the command, add {entry:?} to `permissions.deny`"));
+            HintLine(format!("if the script works without the command, add {denial:?} to `permissions.deny`"));
 
         format!(
             "Script {script} could not run {command} without the permission {entry:?}. {consequence}\n\n{}\n{deny_hint}",

@@ -137,6 +137,9 @@ pub(crate) struct UpdateRequest {
     /// omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resumed: Option<bool>,
+    /// The stored values of the omitted, sensitive props that the server chose. Omitted if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub chosen_props: Option<Json>,
     /// The last `respelledValues` that `create` or `update` returned for the object. Otherwise omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub respelled_values: Option<Json>,

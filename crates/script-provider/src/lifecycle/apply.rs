@@ -18,7 +18,7 @@ use super::{PRIVATE, partial_create, recovery, write_only_plan};
 use crate::client::diagnostics::append_note;
 use crate::client::protocol::{CreateRequest, DeleteRequest, UpdateRequest};
 use crate::client::response::{DiagnosticCode, InvalidResponse, Response};
-use crate::client::{Scope, Script, ScriptCall, ScriptMethod, attribute};
+use crate::client::{Scope, Script, ScriptCall, ScriptMethod, attribute, values};
 
 /// The result of a script's `create`.
 pub(super) struct Attempt {
@@ -228,6 +228,7 @@ pub(super) async fn call_update(
         origin: PRIVATE.origin.load(private),
         unfinished: is_new.then_some(true),
         resumed: (purpose == Purpose::Resume).then_some(true),
+        chosen_props: prior.attribute(CHOSEN_PROPS).map(values::to_json),
         respelled_values: PRIVATE.respelled_values.load(private),
         uneditable: script.uneditable(),
     };

@@ -18,7 +18,7 @@ pub(crate) const WRITE_ONLY_VERSION: &str = "write_only_props_version";
 /// The attributes that hold the script's outputs.
 pub(crate) const STATE_ATTRIBUTES: [&str; 2] = ["state", "sensitive_state"];
 
-/// The attribute of a written object that holds the values which the server chose for omitted props.
+/// The attribute of a typed resource's object that holds the values which the server chose for omitted props.
 pub(crate) const CHOSEN_PROPS: &str = "chosen_props";
 
 static BLOCK: LazyLock<Block> = LazyLock::new(|| {

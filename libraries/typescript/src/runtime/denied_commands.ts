@@ -96,12 +96,14 @@ export function hasUngrantedCommand(): boolean {
 
 /** Whether the user's `deny` list has caused a refusal. */
 function isOptional(message: string): boolean {
-  // The refusal for a variable such as `LD_LIBRARY_PATH` names no program.
   const [, name = "run", command] =
     message.match(/^Requires (run|env|read) access(?: to "(.+)")?/) ?? [];
 
-  const descriptor = { name, command } as Deno.PermissionDescriptor;
-  return Deno.permissions.querySync(descriptor).state === "denied";
+  // Only some refusals name the program, but `run` covers every one.
+  return [{ name, command }, { name: "run" }].some((descriptor) =>
+    Deno.permissions.querySync(descriptor as Deno.PermissionDescriptor)
+      .state === "denied"
+  );
 }
 
 /** Returns the programs that the current request lacked a grant for. */

@@ -254,23 +254,25 @@ promise(
   },
 );
 
-promise(
-  "updates treat it like a configured one",
-  {
-    update: WHOLE,
-    props: props({ key: text("x-computed", "x-unreadable", "x-sensitive") }),
-  },
-  async ({ server, apply }) => {
-    server.on(
-      "POST /things",
-      (normal: Json) => ({ ...normal(), key: "issued" }),
-    );
-    quiet(await apply({ name: "a" }));
+for (const marks of [["x-unreadable"], []]) {
+  promise(
+    "updates treat it like a configured one",
+    {
+      update: { merge: true },
+      props: props({ key: text("x-computed", "x-sensitive", ...marks) }),
+      state: z.object({ token: z.string().meta({ "x-sensitive": true }) }),
+    },
+    async ({ server, apply, refresh }) => {
+      const issued = { key: "issued", token: "once" };
+      server.on("POST /things", (normal: Json) => ({ ...normal(), ...issued }));
+      quiet(await apply({ name: "a" }));
+      quiet(await refresh());
 
-    quiet(await apply({ name: "b" }));
-    deepEqual(server.sent("PUT"), { name: "b", key: "issued" });
-  },
-);
+      equal(quiet(await apply({ name: "b" })).state.token, "once");
+      deepEqual(server.sent("PUT"), { id: 1, name: "b", key: "issued" });
+    },
+  );
+}
 
 promise(
   "for responses that wrap the object in a field",

@@ -103,7 +103,7 @@ impl ScriptEntry {
             .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
         if let Some(file) = denied_import {
             let denied = PermissionDenial { permission: "read".to_owned(), target: Some(file.display().to_string()) };
-            let message = format!("it imports {}, which is outside its package", file.display());
+            let message = format!("a module imports {}, which is outside the package", file.display());
             return Err(ScriptErrorKind::PermissionDenied { denied: Box::new(denied), message, object: None });
         }
         let mut environment = [environment, sandbox.environment].concat();

@@ -159,11 +159,17 @@ pub(in crate::package) fn with_omitted_secrets(
     let predecessor = comparator.match_prior_elements(node, prior, remote);
     map_children(remote, node.keys(&[remote]), |key, child| {
         let node = node.child(key, &[remote]);
-        if key.find(remote).is_none() && node.is_server_chosen() && node.holds_secret() {
+        let is_omitted = key.find(remote).is_none() || is_blanked(&node, predecessor(key), child);
+        if is_omitted && node.is_server_chosen() && node.holds_secret() {
             return predecessor(key).clone();
         }
         with_omitted_secrets(comparator, &node, predecessor(key), child)
     })
+}
+
+/// Returns `true` for the empty string that many APIs return for a secret output that they have shown once.
+fn is_blanked(node: &SchemaNode<'_>, prior: &Value, value: &Value) -> bool {
+    value.as_str() == Some("") && !prior.is_null() && node.is_output && !node.is_prop && node.holds_secret()
 }
 
 /// Restores the unreadable and the sensitive server-chosen values that an update did not return again.
@@ -182,7 +188,7 @@ pub(in crate::package) fn restore_omitted_values(
     } else {
         node.is_unreadable() || node.holds_secret()
     };
-    if is_omitted && node.is_server_chosen() {
+    if (is_omitted && node.is_server_chosen()) || is_blanked(node, prior, value) {
         return prior.clone();
     }
 

@@ -62,6 +62,7 @@ async fn omitted_secrets_keep_their_values() {
     let cleared = json!({ "user": "v", "password": null });
     for (returned, token, login) in [
         (json!({ "login": { "user": "v" } }), json!("t"), &kept),
+        (json!({ "token": "", "login": { "user": "v", "password": "" } }), json!("t"), &kept),
         (json!({ "token": "new", "login": { "user": "v" } }), json!("new"), &kept),
         (json!({ "token": null, "login": cleared }), Json::Null, &cleared),
     ] {
@@ -88,8 +89,12 @@ async fn script_receives_the_output_that_a_prop_hides() {
     let (state, diagnostics) = fixture.apply(&fixture.config(&json!({ "value": "jobs" })), None).await;
     assert!(fixture.render_diagnostics(&diagnostics).contains("returned another `value`"), "{diagnostics:#?}");
 
+    // The output must not stand in for a prop that the read omits.
+    fixture.set_remote_object(&json!({}), &json!({ "value": "jobs-7f3" }));
     let (state, diagnostics) = fixture.refresh(&state.unwrap()).await;
     assert_eq!(fixture.render_diagnostics(&diagnostics), "");
+    assert_eq!(state_json(state.as_ref().unwrap())["value"], "jobs");
+
     let state = fixture.apply_ok(&json!({ "value": "jobs", "note": "b" }), state.as_ref()).await;
     assert_eq!((state_json(&state)["value"].clone(), deleted_name(&state).await), (json!("jobs"), json!("jobs-7f3")));
 

@@ -6,9 +6,14 @@
  */
 
 import { DiagnosticsError } from "../../errors/diagnostics.ts";
-import { extraResult } from "../../protocol/context.ts";
+import { extraResult, rawRequest } from "../../protocol/context.ts";
 import { toStateFields } from "../../protocol/wire.ts";
-import { isEmpty, type PlainObject, toRecord } from "../../values/values.ts";
+import {
+  getChild,
+  isEmpty,
+  type PlainObject,
+  toRecord,
+} from "../../values/values.ts";
 import { readOutputs } from "./conversion.ts";
 import { omitsServerValue } from "./fields.ts";
 import { getReason } from "./lost_create.ts";
@@ -59,7 +64,7 @@ export function withIssuedValues(
   }]);
 }
 
-/** Returns the unreadable props of a create's `response` that a whole body would erase. */
+/** Returns the secrets of a create's `response` that a whole body would erase. */
 export function getRepeatedProps(
   remote: Remote,
   response: unknown,
@@ -68,8 +73,20 @@ export function getRepeatedProps(
   if (!layout.sendsWholeObject("update")) return {};
 
   const chosen = Object.entries(readChosenProps(remote, [response]));
+  return Object.fromEntries(chosen.filter(([name]) => {
+    const schema = layout.props.child(name);
+    return schema.isSensitive || schema.is("x-unreadable");
+  }));
+}
+
+/** Returns the stored secrets that a whole body would erase, because `read` lacks them. */
+export function getUnreadProps(remote: Remote, read: unknown): PlainObject {
+  if (!remote.layout.sendsWholeObject("update")) return {};
+
+  const stored = toRecord(getChild(remote.context[rawRequest], "chosenProps"));
+  const returned = readChosenProps(remote, [read]);
   return Object.fromEntries(
-    chosen.filter(([name]) => layout.props.child(name).is("x-unreadable")),
+    Object.entries(stored).filter(([name]) => !(name in returned)),
   );
 }
 

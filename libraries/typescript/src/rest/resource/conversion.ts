@@ -378,7 +378,9 @@ export function readOutputs(
     if (name === "sensitive") {
       outputs[name] = readOutputGroup(sources, schema, storedOutput);
     } else {
-      outputs[name] = readOutput(sources, name, schema, storedOutput);
+      const output = readOutput(sources, name, schema, storedOutput);
+      const isKept = output === undefined && schema.isSensitive;
+      outputs[name] = isKept ? storedOutput ?? undefined : output;
     }
   }
 

@@ -60,8 +60,16 @@ export function describeResource(
 }
 
 /** Returns an error for each secret placeholder. Users can still manage their objects. */
-function findSecretsInId({ id, props, state }: Layout): string[] {
-  const names = id.names.filter((name) => isSecretField(props, state, name));
+function findSecretsInId(layout: Layout): string[] {
+  const { id, props, state } = layout;
+
+  // `fields` can give a placeholder's field a second name.
+  const isInId = (name: string): boolean =>
+    id.names.some((part) => layout.isSameField(part, name));
+  const declared = [props, state, state.child("sensitive")]
+    .flatMap((schema) => schema.fields);
+  const names = [...new Set([...id.names, ...declared.filter(isInId)])]
+    .filter((name) => isSecretField(props, state, name));
 
   return names.map((name) =>
     describeSecretInId(

@@ -334,6 +334,14 @@ export class Layout {
     return field.replaceAll(/[-_]/g, "").toLowerCase();
   }
 
+  /** Whether two names stand for the same field of the object. A parent has none. */
+  isSameField(...names: [string, string]): boolean {
+    const [left, right] = names.map((name) =>
+      this.#getMappedPath(name).join(".").replaceAll(/[-_]/g, "").toLowerCase()
+    );
+    return left === right && !this.parents.includes(names[0]);
+  }
+
   /** Returns the path to which `fields` writes a prop, or else the prop's name. */
   #getMappedPath(name: string): readonly string[] {
     const mapping = this.definition.fields?.[name];

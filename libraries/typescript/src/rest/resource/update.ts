@@ -17,7 +17,7 @@ import {
 } from "../../values/values.ts";
 import { ensureUnwrapped } from "./absent_props.ts";
 import { ensureIdUnchanged } from "./changed_id.ts";
-import { reportChosenProps } from "./chosen_props.ts";
+import { getUnreadProps, reportChosenProps } from "./chosen_props.ts";
 import { addSecrets } from "../client/client.ts";
 import {
   type JobStatus,
@@ -94,7 +94,12 @@ export async function updateObject(
   const before = await readBeforeUpdate(remote, currentProps);
   if (before) ensureUnwrapped(remote, before.object);
 
-  const updated = await sendPlannedUpdate(remote, currentProps, before);
+  const unread = getUnreadProps(remote, before?.object);
+  const updated = await sendPlannedUpdate(
+    remote.withId(remote.id, { ...remote.props, ...unread }),
+    { ...currentProps, ...unread },
+    before,
+  );
   const jobStatus = await awaitUpdateJob(remote, updated);
 
   // The ID in the response of a job may be that of the job.

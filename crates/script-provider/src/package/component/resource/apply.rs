@@ -181,6 +181,8 @@ impl TypedResource {
         let mut change = self.object_change(config, prior, &next_object, private);
         if prior.is_null() {
             change.config = self.without_autonames(context, &change.config);
+        } else if let Some(secrets) = self.chosen_secrets(prior, &change.omitted) {
+            change.prior = change.prior.with_attribute(CHOSEN_PROPS, secrets);
         }
 
         let script = self.component.script.configured(context, operation.method())?;

@@ -48,6 +48,17 @@ impl TypedResource {
         self.with_returned_outputs(self.to_object(&object, omitted), &fields, private)
     }
 
+    /// Returns the stored values of the sensitive props in `omitted`. The server may not return them again.
+    pub(super) fn chosen_secrets(&self, object: &Value, omitted: &OmittedProps) -> Option<Value> {
+        let layout = &self.component.layout;
+        let fields = layout.to_fields(&mark_sensitive(&self.schema.block, object));
+
+        let props = layout.props.iter().filter(|prop| prop.metadata.sensitive && omitted.contains(&*prop.terraform));
+        let values = props.map(|prop| (prop.script.clone(), attribute(&fields, &prop.script).clone()));
+        let secrets = Vec::from_iter(values.filter(|(_, value)| !value.is_null()));
+        (!secrets.is_empty()).then(|| Value::object(secrets))
+    }
+
     /// Converts a create or an update to the script's format.
     ///
     /// The current and next props omit the same server-chosen values, so a script does not mistake them for changes.

@@ -83,6 +83,7 @@ impl TypedResource {
         // Merge the response into the stored fields, so that only real differences appear as drift.
         let prior_state = if is_imported { &null } else { &state };
         let prior = hidden_values::load_fields(layout, prior_state, private);
+        let result = self.with_shown_props(result, &prior, private);
         let merge = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
             let remote = self.remote_fields(comparator, &result, &omitted);
             let remote = with_omitted_secrets(comparator, root, &prior, &remote);

@@ -48,6 +48,21 @@ impl TypedResource {
         object
     }
 
+    /// Completes the props of a read's `result` whose output is still the recorded one, so that it is no drift.
+    pub(super) fn with_shown_props(&self, result: Value, stored: &Value, private: &PrivateData) -> Value {
+        let outputs = self.output_fields(&result);
+        let mut props = attribute(&result, "props").clone();
+
+        for (name, recorded) in self.load_returned_outputs(stored, private) {
+            if attribute(&props, &name).is_null() && values::equals_json(attribute(&outputs, &name), &recorded) {
+                let fields =
+                    props.as_entries().into_iter().flatten().map(|(name, value)| (name.clone(), value.clone()));
+                props = Value::object(fields.chain([(name.as_str().into(), attribute(stored, &name).clone())]));
+            }
+        }
+        result.with_attribute("props", props)
+    }
+
     /// Records each output that the new state cannot show, and warns about those that had no record.
     pub(super) async fn record_returned_outputs(
         &self,

@@ -442,6 +442,8 @@ def test_removed_prop_is_reset(box):
     assert json.loads(box.read("forge/denobridge.json"))["edition"] == 3
     assert "x-reset" in box.read("forge/label.fixes.json")
 
+    box.edit("forge/label.ts", "  fixes,", "  update: { partial: true },\n  fixes,")
+
     # Only the stored state records that the configuration set the prop.
     with label_api(box):
         box.run("pulumi preview --refresh --expect-no-changes")

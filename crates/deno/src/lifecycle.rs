@@ -15,6 +15,8 @@ pub struct Lifecycle {
     pub always_plans: bool,
     /// Whether `modifyPlan` runs before a deletion.
     pub plans_deletes: bool,
+    /// Whether the script reports missing facts, and so needs the request fields that decide about them.
+    pub checks_facts: bool,
     /// When to look for an existing object before a create.
     pub finds: Finds,
 }
@@ -37,7 +39,7 @@ impl Default for Lifecycle {
 }
 
 impl Lifecycle {
-    /// Reads the fields `missingMethods`, `alwaysPlan`, `plansDeletes` and `find`, from a response to `health` or from a schema.
+    /// Reads the fields, such as `missingMethods`, from a response to `health` or from a schema.
     pub fn from_json(fields: &Value) -> Self {
         let missing = fields["missingMethods"].as_array().map(Vec::as_slice).unwrap_or_default();
         let has = |method: &str| missing.iter().all(|name| name != method);
@@ -55,6 +57,7 @@ impl Lifecycle {
             deletes: has("delete"),
             always_plans: fields["alwaysPlan"] == true,
             plans_deletes: fields["plansDeletes"] != false,
+            checks_facts: fields["checksFacts"] == true,
         }
     }
 

@@ -444,16 +444,22 @@ Deno.test("another name does not hide a secret in the ID", async () => {
   await using server = store();
   const token = z.string().meta({ "x-sensitive": true });
 
-  for (const field of ["id", "secret"]) {
+  const cases = [
+    [{ token: "id" }, true],
+    [{ id: "auth.api_key" }, true],
+    [{ id: "auth.user" }, false],
+  ] as const;
+  for (const [fields, isSecret] of cases) {
+    const auth = z.object({ user: z.string(), apiKey: token });
     const provider = new RestResource(apiOf(server), {
       path: "/keys/{id}",
       props: z.object({ name: z.string() }),
-      state: z.object({ token }),
-      fields: { token: field },
+      state: z.object({ token, auth }),
+      fields,
     });
 
     const schema = JSON.stringify(await call(provider, "schema", {}));
-    equal(schema.includes("The ID contains `token`"), field === "id");
+    equal(schema.includes("The ID contains `id`"), isSecret);
   }
 });
 

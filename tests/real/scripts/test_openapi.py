@@ -1,4 +1,4 @@
-"""Follows the OpenAPI guide with a real Gitea."""
+"""Checks generated packages on real servers."""
 
 import json
 import re
@@ -7,6 +7,7 @@ import pytest
 
 from harness.sandbox import ROOT, TOOLS_BIN, denobridge_binary, write_cli_config
 from harness.servers.gitea import PASSWORD, USERNAME, Gitea
+from harness.servers.vault import TOKEN, Vault
 from harness.workspace import Workspace
 from scripts.host import deno_environment
 
@@ -76,3 +77,30 @@ def test_guide(session):
 
         for name in ("web", "mobile"):
             gitea.call("DELETE", f"/api/v1/orgs/{name}")
+
+
+@pytest.mark.slow
+@pytest.mark.warns("not exercised")
+def test_vault_package_learns_its_facts(session):
+    vault = session.shared(Vault)
+    with Workspace(session, []) as workspace:
+        root = workspace.directory
+        env = workspace.env | session.shared(deno_environment)
+        env |= {"SAFE_URL": f"http://127.0.0.1:{vault.port}/v1", "SAFE_TOKEN": TOKEN}
+
+        def run(command):
+            return session.run([denobridge_binary(), *command.split()], cwd=root, env=env)
+
+        def edit(file, old, new):
+            (root / file).write_text((root / file).read_text().replace(old, new))
+
+        (root / "vault.json").write_text(json.dumps(vault.call("GET", "/v1/sys/internal/specs/openapi")))
+        run("new package safe --openapi vault.json --include identity_oidc_scope")
+
+        # The document omits the wrapper of each response, and has no example of a template.
+        edit("safe/_api.ts", "baseUrl: url,", 'baseUrl: url, unwrap: "data",')
+        edit("safe/identity_oidc_scope.ts", 'description: "checkscope2"', 'description: "a", template: "{}"')
+        run("check safe --probe --fix --allow-requested --yes")
+
+        options = json.loads((root / "safe/identity_oidc_scope.fixes.json").read_text())["options"]
+        assert options == {"emptyListStatus": 404, "update": {"method": "POST", "partial": True}}

@@ -179,8 +179,10 @@ impl Run<'_, '_> {
             Err(report) => (None, Err(report)),
         };
 
+        // After a failed listing, the check may have created an object under an ID that was free.
         if let Some(listing) = &mut listing {
-            listing.retain(|id, _| !self.session.own_ids.contains(id));
+            let was_free = |id: &str| self.session.inventory.free_ids.contains(&id.to_lowercase());
+            listing.retain(|id, _| !self.session.own_ids.contains(id) && !was_free(id));
         }
 
         self.session.inventory.listings.insert(collection, listing);

@@ -185,7 +185,7 @@ pub(crate) struct ModifyPlanRequest {
     /// The names of the configured write-only props. Only sent if `origin` is `import`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub write_only_names: Option<Vec<String>>,
-    /// Whether a planned update must apply the write-only props. Omitted if it is `false` and none are configured.
+    /// Whether a planned update must apply the write-only props. Only sent to a package, or with `checksFacts`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub write_only_changed: Option<bool>,
     /// How the object entered the state. Only recorded for the resources of a package.

@@ -57,10 +57,15 @@ impl Script {
         self.resource_type.as_ref().is_some_and(|resource_type| resource_type.is_listed_in(&self.runner.adopted_types))
     }
 
+    /// Returns `true` if requests have the fields that decide about missing facts. The Go provider's scripts get none.
+    pub(crate) fn checks_facts(&self, lifecycle: Lifecycle) -> bool {
+        self.declared.is_some() || lifecycle.checks_facts
+    }
+
     /// Returns the `uneditable` field of a request.
-    pub(crate) fn uneditable(&self) -> Option<bool> {
+    pub(crate) fn uneditable(&self, lifecycle: Lifecycle) -> Option<bool> {
         let is_remote = Location::parse(&self.spec.script, "".as_ref()).is_ok_and(|script| script.file().is_none());
-        (self.runner.is_embedded || is_remote).then_some(true)
+        (self.checks_facts(lifecycle) && (self.runner.is_embedded || is_remote)).then_some(true)
     }
 
     /// Returns `true` if [`NO_SECRETS_VARIABLE`] lists the object, as `TYPE` or `TYPE@ID`.

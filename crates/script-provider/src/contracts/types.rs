@@ -122,6 +122,8 @@ pub struct Health {
     pub missing_methods: Option<Vec<String>>,
     /// Whether to call `modifyPlan` even if the configuration is unchanged.
     pub always_plan: Option<bool>,
+    /// Whether to send `uneditable`, and `writeOnlyChanged` in `modifyPlan`.
+    pub checks_facts: Option<bool>,
     /// Whether to call `find` before each create, or with `"adopt"` only to adopt an object.
     #[schemars(extend("enum" = [true, false, "adopt", null]))]
     pub find: Option<Value>,

@@ -59,7 +59,7 @@ pub(super) async fn create(
         write_only_props: write_only_json(&config),
         trial,
         reports_write,
-        uneditable: script.uneditable(),
+        uneditable: script.uneditable(lifecycle),
     };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config)).with_reported_id(&reported);
 
@@ -201,7 +201,8 @@ pub(super) async fn call_update(
     let Update { config, prior, planned, private } = request;
 
     // Without `update`, only a change that does not affect the object is planned as an update.
-    if !script.lifecycle(context, ScriptMethod::Update).await?.updates {
+    let lifecycle = script.lifecycle(context, ScriptMethod::Update).await?;
+    if !lifecycle.updates {
         return store_without_update(script, Update { config, prior, planned, private });
     }
 
@@ -230,7 +231,7 @@ pub(super) async fn call_update(
         resumed: (purpose == Purpose::Resume).then_some(true),
         chosen_props: prior.attribute(CHOSEN_PROPS).map(values::to_json),
         respelled_values: PRIVATE.respelled_values.load(private),
-        uneditable: script.uneditable(),
+        uneditable: script.uneditable(lifecycle),
     };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config).with_prior(&prior));
 
@@ -239,7 +240,7 @@ pub(super) async fn call_update(
         return Ok(Outcome { state: None, diagnostics });
     }
 
-    partial_create::clear(private);
+    diagnostics.extend(partial_create::finish(private).err());
     reject_changed_id(&call, &response, &prior, &mut diagnostics);
     diagnostics.extend(store_respelled_values(&response, private).err());
 

@@ -58,6 +58,14 @@ pub(crate) fn clear(private: &mut PrivateData) {
     }
 }
 
+/// Records that an update has finished the object. Only a read can show that it is visible.
+pub(super) fn finish(private: &mut PrivateData) -> Result<(), Diagnostic> {
+    let was_unseen = is_unseen(private);
+    clear(private);
+
+    if was_unseen { PRIVATE.unseen.store(private, &true) } else { Ok(()) }
+}
+
 /// Returns `true` if the object's creation failed, and no read has shown it since.
 pub(crate) fn is_unseen(private: &PrivateData) -> bool {
     is_marked(private) || PRIVATE.unseen.exists(private)

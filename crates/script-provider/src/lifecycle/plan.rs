@@ -251,7 +251,7 @@ async fn call_modify_plan(
         return Ok(PlanResponse::default());
     }
 
-    let request = modify_plan_request(script, plan);
+    let request = modify_plan_request(script, lifecycle, plan);
     let scope = Scope::of(subject(plan)).redacting(plan.config()).with_prior(plan.prior());
     let call = script.call(context, &request, scope);
 
@@ -281,7 +281,7 @@ async fn call_modify_plan(
     Ok(response)
 }
 
-fn modify_plan_request(script: &Script, plan: &PlanEdit) -> ModifyPlanRequest {
+fn modify_plan_request(script: &Script, lifecycle: Lifecycle, plan: &PlanEdit) -> ModifyPlanRequest {
     let plan_type = match plan.kind() {
         PlanKind::Create => PlanType::Create,
         PlanKind::Update => PlanType::Update,
@@ -299,7 +299,9 @@ fn modify_plan_request(script: &Script, plan: &PlanEdit) -> ModifyPlanRequest {
 
     let is_write_only_changed =
         is_attribute_changed(plan, WRITE_ONLY_VERSION) || partial_create::is_marked(&plan.private);
-    let reports_change = plan.kind() == PlanKind::Update && (is_write_only_changed || !write_only_props.is_null());
+    let reports_change = script.checks_facts(lifecycle)
+        && plan.kind() == PlanKind::Update
+        && (is_write_only_changed || !write_only_props.is_null());
 
     ModifyPlanRequest {
         id: object::to_json(prior, "id"),
@@ -312,7 +314,7 @@ fn modify_plan_request(script: &Script, plan: &PlanEdit) -> ModifyPlanRequest {
         write_only_names: (origin == Some(Origin::Import)).then(list_names),
         write_only_changed: reports_change.then_some(is_write_only_changed),
         origin,
-        uneditable: script.uneditable(),
+        uneditable: script.uneditable(lifecycle),
     }
 }
 

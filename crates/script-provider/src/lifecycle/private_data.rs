@@ -22,7 +22,7 @@ pub(crate) struct PrivateEntries {
     pub imported: Entry<bool>,
     /// Marks an object whose creation failed.
     pub unfinished: Entry<bool>,
-    /// Like `unfinished`, for a script without `update`.
+    /// Marks the object of a failed create that needs no update, until a read has shown it.
     pub unseen: Entry<bool>,
     /// Marks an unfinished or unseen object that a refresh has missed.
     pub missed: Entry<bool>,

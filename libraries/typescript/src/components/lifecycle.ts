@@ -31,6 +31,8 @@ const KNOWN_METHODS: readonly string[] = [
 export interface Lifecycle {
   missingMethods?: string[];
   alwaysPlan?: true;
+  /** Whether requests need the fields that decide about missing facts. */
+  checksFacts?: true;
   /** Whether to call `find` before each create, or only to adopt an object. */
   find?: true | "adopt";
 }

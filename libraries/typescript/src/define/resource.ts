@@ -35,7 +35,11 @@ import type {
   Stored,
   WriteResult,
 } from "./resource_types.ts";
-import { findMissingFacts, withOmitUnchanged } from "./write_only.ts";
+import {
+  findMissingFacts,
+  mayHaveWriteOnly,
+  withOmitUnchanged,
+} from "./write_only.ts";
 
 const NAMES: ComponentNames = {
   methods: [
@@ -235,8 +239,12 @@ export function resource<
     provider[facts].timeouts = true;
     if (!definition.modifyPlan) provider[facts].plansDeletes = false;
 
-    // Only `schema` reads the facts, so other processes export nothing.
-    if (definition.update && omitUnchanged === undefined) {
+    const mayLackFact = omitUnchanged === undefined &&
+      mayHaveWriteOnly(propsSchema);
+    if (definition.update && mayLackFact) {
+      provider[lifecycle].checksFacts = true;
+
+      // Only `schema` reads the facts, so other processes export nothing.
       Object.defineProperty(provider[facts], "missingFacts", {
         enumerable: true,
         get: () => findMissingFacts(propsSchema),

@@ -69,8 +69,6 @@ export function withOmitUnchanged(
 
 /** Returns the `missingFacts` of a resource that does not set the option. */
 export function findMissingFacts(schema: Schema): string[] {
-  if (!mayHaveWriteOnly(schema)) return [];
-
   const props = SchemaCursor.of(toJsonSchema(schema, "input"));
   return props.fields.includes("writeOnly") ? [formatFact(FACT)] : [];
 }
@@ -111,8 +109,8 @@ function warnAboutMissingFact(
   warn(call, FACT);
 }
 
-/** Only the structure of a Zod object can rule that out without an export. */
-function mayHaveWriteOnly(schema: Schema): boolean {
+/** Whether the props may include `writeOnly`. Only a Zod object shows that without an export. */
+export function mayHaveWriteOnly(schema: Schema): boolean {
   const shape = getDefinition(schema)?.shape;
   return shape === undefined || "writeOnly" in shape;
 }

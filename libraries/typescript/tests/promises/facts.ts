@@ -265,6 +265,7 @@ for (const marks of [["x-unreadable"], []]) {
     async ({ server, apply, refresh }) => {
       const issued = { key: "issued", token: "once" };
       server.on("POST /things", (normal: Json) => ({ ...normal(), ...issued }));
+      server.show = (thing) => ({ ...thing, key: "" });
       quiet(await apply({ name: "a" }));
       quiet(await refresh());
 
@@ -295,7 +296,7 @@ for (const isReady of [true, false]) {
     "The state then keeps the value from the create's response",
     {
       props: props({ key: text("x-computed", "x-unreadable", "x-sensitive") }),
-      state: z.object({ token: text("x-unreadable", "x-sensitive") }),
+      state: z.object({ token: text("x-sensitive") }),
       ready() {
         if (!isReady) throw new Error("The key is not active");
         return true;

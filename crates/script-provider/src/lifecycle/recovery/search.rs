@@ -168,7 +168,7 @@ pub(crate) async fn needs_replacement(
         write_only_names: None,
         write_only_changed: None,
         origin: None,
-        uneditable: script.uneditable(),
+        uneditable: None,
     };
     let call = script.call(context, &request, Scope::of(planned).with_prior(current));
 

@@ -167,9 +167,9 @@ pub(in crate::package) fn with_omitted_secrets(
     })
 }
 
-/// Returns `true` for the empty string that many APIs return for a secret output that they have shown once.
+/// Returns `true` for the empty string that many APIs return for a secret that they have shown once.
 fn is_blanked(node: &SchemaNode<'_>, prior: &Value, value: &Value) -> bool {
-    value.as_str() == Some("") && !prior.is_null() && node.is_output && !node.is_prop && node.holds_secret()
+    value.as_str() == Some("") && !prior.is_null() && node.holds_secret()
 }
 
 /// Restores the unreadable and the sensitive server-chosen values that an update did not return again.
@@ -188,7 +188,9 @@ pub(in crate::package) fn restore_omitted_values(
     } else {
         node.is_unreadable() || node.holds_secret()
     };
-    if (is_omitted && node.is_server_chosen()) || is_blanked(node, prior, value) {
+    // The configuration can set a prop to the empty string.
+    let is_blank_output = !node.is_prop && is_blanked(node, prior, value);
+    if (is_omitted || is_blank_output) && node.is_server_chosen() {
         return prior.clone();
     }
 

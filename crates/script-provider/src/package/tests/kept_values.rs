@@ -141,6 +141,16 @@ async fn refresh_only_drops_an_object_that_a_read_has_shown() {
 
 #[needs(deno)]
 #[tokio::test]
+async fn finished_object_stays_until_a_read_shows_it() {
+    let (fixture, state) = failed_create(json!({})).await;
+
+    fixture.set_responses(&results(&["read"], &json!({ "exists": false })));
+    let state = fixture.apply_ok(&json!({ "name": "a" }), Some(&state)).await;
+    assert!(fixture.refresh(&state).await.0.is_some());
+}
+
+#[needs(deno)]
+#[tokio::test]
 async fn delete_reads_missing_outputs() {
     let (fixture, state) = failed_create(json!({})).await;
     let found = json!({ "result": { "props": { "name": "a" }, "state": { "path": "servers/x" } } });

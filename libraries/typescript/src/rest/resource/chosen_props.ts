@@ -8,6 +8,7 @@
 import { DiagnosticsError } from "../../errors/diagnostics.ts";
 import { extraResult, rawRequest } from "../../protocol/context.ts";
 import { toStateFields } from "../../protocol/wire.ts";
+import type { SchemaCursor } from "../../schema/schema_cursor.ts";
 import {
   getChild,
   isEmpty,
@@ -29,8 +30,8 @@ export function reportChosenProps(remote: Remote, responses: unknown[]): void {
 }
 
 /**
- * Returns the error of a create that has failed after its request. If no read
- * can return a value of the response, the call's result keeps that value.
+ * Returns the error of a create that has failed after its request. The call's
+ * result keeps each value of the response that a read may not return.
  */
 export function withIssuedValues(
   remote: Remote,
@@ -38,22 +39,12 @@ export function withIssuedValues(
   error: unknown,
 ): unknown {
   const { context, layout } = remote;
-  const props = readChosenProps(remote, [object]);
-  const outputs = toRecord(readOutputs(remote, [], [object, response?.body]));
+  const outputs = readOutputs(remote, [object], [object, response?.body]);
+  const props = pickIssued(layout.props, readChosenProps(remote, [object]));
+  const state = pickIssued(layout.state, unmask(layout.state, outputs, null));
+  if (isEmpty(props) && isEmpty(state)) return error;
 
-  const groups = [
-    { schema: layout.props, values: props },
-    { schema: layout.state, values: outputs },
-    { schema: layout.state.child("sensitive"), values: outputs.sensitive },
-  ];
-  const hasIssued = groups.some(({ schema, values }) =>
-    Object.keys(toRecord(values)).some((name) =>
-      schema.child(name).is("x-unreadable")
-    )
-  );
-  if (!hasIssued) return error;
-
-  Object.assign(context[extraResult] ?? {}, { props }, toStateFields(outputs));
+  Object.assign(context[extraResult] ?? {}, { props }, toStateFields(state));
   if (error instanceof DiagnosticsError) return error;
 
   // Only a result can hold values besides the ID.
@@ -72,11 +63,7 @@ export function getRepeatedProps(
   const { layout } = remote;
   if (!layout.sendsWholeObject("update")) return {};
 
-  const chosen = Object.entries(readChosenProps(remote, [response]));
-  return Object.fromEntries(chosen.filter(([name]) => {
-    const schema = layout.props.child(name);
-    return schema.isSensitive || schema.is("x-unreadable");
-  }));
+  return pickIssued(layout.props, readChosenProps(remote, [response]));
 }
 
 /** Returns the stored secrets that a whole body would erase, because `read` lacks them. */
@@ -88,6 +75,15 @@ export function getUnreadProps(remote: Remote, read: unknown): PlainObject {
   return Object.fromEntries(
     Object.entries(stored).filter(([name]) => !(name in returned)),
   );
+}
+
+/** Returns the sensitive and the unreadable fields of `values` that are set. */
+function pickIssued(schema: SchemaCursor, values: unknown): PlainObject {
+  const entries = Object.entries(toRecord(values)).filter(([name, value]) => {
+    const field = schema.child(name);
+    return (field.isSensitive || field.is("x-unreadable")) && !isEmpty(value);
+  });
+  return Object.fromEntries(entries);
 }
 
 function readChosenProps(

@@ -6,6 +6,7 @@
 
 import { splitProblems } from "../../errors/known_options.ts";
 import { formatFact } from "../../define/missing_fact.ts";
+import type { SchemaCursor } from "../../schema/schema_cursor.ts";
 import { describeSecretInId, isSecretField } from "../../schema/secret_id.ts";
 import { addFacts } from "../../components/describe.ts";
 import {
@@ -21,7 +22,12 @@ import {
   tryGetSampleOptions,
 } from "../client/client.ts";
 import { findMissingFacts } from "./facts.ts";
-import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
+import {
+  foldName,
+  hasUpdateRequest,
+  type Layout,
+  markProperties,
+} from "./layout.ts";
 import { getDefinitionWarnings, validateDefinition } from "./validation.ts";
 import { getApiWarnings } from "../client/api_warnings.ts";
 import { getVerifyCandidates } from "./verification.ts";
@@ -62,14 +68,9 @@ export function describeResource(
 /** Returns an error for each secret placeholder. Users can still manage their objects. */
 function findSecretsInId(layout: Layout): string[] {
   const { id, props, state } = layout;
-
-  // `fields` can give a placeholder's field a second name.
-  const isInId = (name: string): boolean =>
-    id.names.some((part) => layout.isSameField(part, name));
-  const declared = [props, state, state.child("sensitive")]
-    .flatMap((schema) => schema.fields);
-  const names = [...new Set([...id.names, ...declared.filter(isInId)])]
-    .filter((name) => isSecretField(props, state, name));
+  const names = id.names.filter((name) =>
+    isSecretField(props, state, name) || readsSecret(layout, name)
+  );
 
   return names.map((name) =>
     describeSecretInId(
@@ -77,6 +78,33 @@ function findSecretsInId(layout: Layout): string[] {
       'put a public field in `path`. If only the secret finds the object, set `read: "collection"` or `false`, and use the secret in the paths of `update` and `delete`',
     )
   );
+}
+
+/** Whether a placeholder's field is a secret under another name, at any depth. */
+function readsSecret(layout: Layout, placeholder: string): boolean {
+  const { parents, props, state } = layout;
+  if (parents.includes(placeholder)) return false;
+
+  const path = layout.getFieldPath(placeholder);
+  const groups = [props, state, state.child("sensitive")];
+
+  return groups.some((group) =>
+    group.fields.some((name) => {
+      const start = layout.getFieldPath(name);
+      if (start.some((step, at) => step !== path[at])) return false;
+
+      const steps = path.slice(start.length);
+      return group.isSensitive ||
+        isSecretAt(group.child(name), steps);
+    })
+  );
+}
+
+function isSecretAt(schema: SchemaCursor, [step, ...rest]: string[]): boolean {
+  if (schema.isSensitive) return true;
+
+  const name = schema.fields.find((name) => foldName(name) === step);
+  return name !== undefined && isSecretAt(schema.child(name), rest);
 }
 
 /** Marks the props and outputs that the definition restricts. */

@@ -330,16 +330,12 @@ export class Layout {
   /** Identifies the request's top-level field that holds a prop. */
   getTopLevelField(name: string): string {
     // An unmapped prop gets the API's `naming`, which only changes its spelling.
-    const [field] = this.#getMappedPath(name);
-    return field.replaceAll(/[-_]/g, "").toLowerCase();
+    return this.getFieldPath(name)[0];
   }
 
-  /** Whether two names stand for the same field of the object. A parent has none. */
-  isSameField(...names: [string, string]): boolean {
-    const [left, right] = names.map((name) =>
-      this.#getMappedPath(name).join(".").replaceAll(/[-_]/g, "").toLowerCase()
-    );
-    return left === right && !this.parents.includes(names[0]);
+  /** Returns the API's path for a name, without regard to its `naming`. */
+  getFieldPath(name: string): string[] {
+    return this.#getMappedPath(name).map(foldName);
   }
 
   /** Returns the path to which `fields` writes a prop, or else the prop's name. */
@@ -448,6 +444,11 @@ function getParentPath(path: string): string {
 function createDefaultIdTemplate(names: string[], path: string): string {
   if (names.length === 0) return path;
   return names.map((name) => `{${name}}`).join("/");
+}
+
+/** Returns a name without its case and its separators. */
+export function foldName(name: string): string {
+  return name.replaceAll(/[-_]/g, "").toLowerCase();
 }
 
 /**

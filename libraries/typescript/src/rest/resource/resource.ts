@@ -154,6 +154,7 @@ export class RestResource<TProps extends Schema, TState = void, TBody = Json>
       [REFUSES_LOSS]: true,
     });
     this.#shared = shared;
+    this[lifecycle].checksFacts = true;
 
     if (!definition.modifyPlan) this[facts].plansDeletes = false;
 

@@ -394,9 +394,11 @@ impl TypedResource {
                     // A value that the server has yet to choose is therefore null there instead of unknown.
                     let is_pending = !planned.is_wholly_known() || (node.shape.is_none() && planned.is_null());
 
-                    // For an unreadable field, a later value or an empty string is not the real value.
-                    let is_placeholder = |returned: &Value| {
-                        node.is_unreadable() && (source == Source::LaterProps || returned.as_str() == Some(""))
+                    // A later value of an unreadable field is not the real one, and neither is an empty secret.
+                    let is_later = source == Source::LaterProps;
+                    let is_placeholder = |returned: &Value| match returned.as_str() {
+                        Some("") => node.is_unreadable() || (is_later && node.holds_secret()),
+                        _ => node.is_unreadable() && is_later,
                     };
 
                     if let Some(returned) = returned

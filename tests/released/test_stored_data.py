@@ -358,6 +358,11 @@ def test_generated_package_applies_its_fixes(box):
         assert "no changes were expected" in box.run("pulumi preview --refresh --expect-no-changes", fails=True)
 
 
+def declare_partial_update(box):
+    """Takes the upgrade step for a generated package whose PATCH has no fact."""
+    box.edit("forge/label.ts", "  fixes,", "  update: { partial: true },\n  fixes,")
+
+
 def regenerate(box):
     """Regenerates the package, which must first be refused without a change unless it has all of today's rules."""
     file = box.work / "forge/generator.json"
@@ -442,7 +447,7 @@ def test_removed_prop_is_reset(box):
     assert json.loads(box.read("forge/denobridge.json"))["edition"] == 3
     assert "x-reset" in box.read("forge/label.fixes.json")
 
-    box.edit("forge/label.ts", "  fixes,", "  update: { partial: true },\n  fixes,")
+    declare_partial_update(box)
 
     # Only the stored state records that the configuration set the prop.
     with label_api(box):
@@ -610,6 +615,7 @@ def test_recorded_prop_names_detect_a_rename(box):
 @since_0_5
 def test_origin_decides_about_a_replacement(box):
     open_stack(box, "origins")
+    declare_partial_update(box)
     stored = resources(box)
 
     # A difference in case is only stored for an imported object.

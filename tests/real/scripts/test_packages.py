@@ -93,13 +93,13 @@ def test_create_first_and_awkward_default(host):
 
 KEY = """
 const Props = z.object({ keep: z.boolean().optional() }).meta({ examples: [{ keep: true }] });
-const State = z.object({ sensitive: z.object({ token: z.string().optional() }) });
+const State = z.object({ token: z.string().optional() });
 let exists = false;
 
 export default new ZodResourceProvider(Props, State, {
-  create: () => (exists = true, { id: "a", state: { sensitive: { token: "hidden-token" } } }),
-  read: () => exists ? { props: {}, state: { sensitive: {} } } : { exists: false },
-  update: () => ({ sensitive: {} }),
+  create: () => (exists = true, { id: "a", state: { token: "once" } }),
+  read: () => exists ? { props: {}, state: {} } : { exists: false },
+  update: () => ({}),
   delete: () => void (exists = false),
 });
 """

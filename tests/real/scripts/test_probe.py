@@ -281,7 +281,7 @@ def test_singleton_is_probed_only_when_named(api, check):
     api.things["theirs"] = dict(original)
     assert (check("--probe", script=SINGLETON)["status"], api.writes) == ("skipped", [])
 
-    replacing = SINGLETON.replace("create:", "update:")
+    replacing = SINGLETON.replace(PARTIAL, 'update: "PUT"')
     assert (codes(check("--probe", "--resource=thing", script=replacing)), api.writes) == (["setup"], [])
 
     [finding] = check("--probe", "--resource=thing", script=SINGLETON)["findings"]

@@ -110,7 +110,7 @@ ACCOUNT = """\
 const Props = z.object({ writeOnly: z.object({ password: z.string().optional(), token: z.string() }) });
 const put = ({ props }) => void save("account", props.writeOnly);
 
-export default resource(Props).methods({
+export default resource(Props).options({ omitUnchanged: false }).methods({
   create: put,
   update: (call) => call.writeOnlyChanged ? put(call) : undefined,
 });

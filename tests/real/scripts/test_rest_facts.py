@@ -120,7 +120,8 @@ def test_user_declares_that_an_import_has_no_secret(host, api):
 @pytest.mark.slow_variants("opentofu")
 def test_refusal_names_the_owner(host, api):
     lister = (
-        'unique: ["name"], omitUnchanged: true, list: async ({ api }) => [await api.find("/users/1")].filter(Boolean)'
+        'unique: ["name"], update: { partial: true }, omitUnchanged: true, '
+        'list: async ({ api }) => [await api.find("/users/1")].filter(Boolean)'
     )
     install(host, **package(lister))
     host.apply({"first": user("n")}).check()

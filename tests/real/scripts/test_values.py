@@ -166,6 +166,10 @@ def install_generated_package(host, url):
 
     for collection in echo_api.UPDATES:
         fixes = {"keywords": {"retries": {"x-reset": RESET_RETRIES}}}
+
+        # The document does not say what a plain PATCH does with omitted fields.
+        if collection == "gateway":
+            fixes["options"] = {"update": {"method": "PATCH", "partial": True}}
         (host.package / f"{collection}.fixes.json").write_text(json.dumps(fixes))
 
     host.settings["url"] = url

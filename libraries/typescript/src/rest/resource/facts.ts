@@ -112,7 +112,8 @@ export function findMissingFacts(
   const hasUnreadable = !canRead || layout.writeOnlyNames.length > 0 ||
     updatable.some((schema) => contains(schema, (it) => it.is("x-unreadable")));
   const mayBePartial = layout.isPartial ||
-    !isDeclared(layout, options, "merge");
+    (layout.getStep("update").method !== "PUT" &&
+      !isDeclared(layout, options, "merge"));
 
   const isNeeded: Record<Fact, boolean> = {
     verifyPath: Boolean(options) && [read, definition.delete].some(isRequest),

@@ -186,9 +186,9 @@ def test_check_protects_the_secret_of_a_hook(host, gitea):
     fixes.write_text("{}")
     (host.package / "hook.ts").write_text(HOOK)
 
-    # Gitea erases the authorization header that an update omits.
+    # Gitea erases the authorization header that an update omits. A merge sends it every time.
     config = json.dumps({"url": host.settings["url"]})
     flags = ["--probe", "--fix", "--yes", "--allow-requested", "--config", config]
     host.run(denobridge_binary(), "check", host.package, "--resource=hook", *flags)
 
-    assert json.loads(fixes.read_text())["options"]["omitUnchanged"] is False
+    assert json.loads(fixes.read_text())["options"] == {"update": {"method": "PATCH", "merge": True}}

@@ -19,7 +19,7 @@ def blocks(language):
 
 
 @pytest.mark.slow
-@pytest.mark.warns("is partly verified", "not exercised", "resources are unverified")
+@pytest.mark.warns("is partly verified", "not exercised", "resources are unverified", "Missing option `merge`")
 def test_guide(session):
     gitea = session.shared(Gitea)
     with Workspace(session, []) as workspace:
@@ -54,6 +54,7 @@ def test_guide(session):
         output = run("".join(steps))
         assert blocks("text")[0] in re.sub(r"  │ .*\n", "", output)
         assert "unverified" not in output
+        assert "Missing option" not in output
         assert "Removed attribute is not reset" not in output
         assert "provider_installation" not in output
         assert gitea.call("GET", "/api/v1/orgs/web/labels")[0]["color"] == "ee0701"
@@ -69,6 +70,7 @@ def test_guide(session):
         assert (root / "forge/AGENTS.md").read_text() == "mine"
         fixes = json.loads((root / "forge/org.fixes.json").read_text())
         assert fixes["verified"]
+        assert fixes["options"]["update"] == {"method": "PATCH", "merge": True}
         assert fixes["keywords"]["visibility"]["x-reset"] == "public"
         assert "color" in json.loads((root / "forge/org_label.fixes.json").read_text())["untested"]
 

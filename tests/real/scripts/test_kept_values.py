@@ -1,9 +1,12 @@
 """A run that succeeds has lost no value and no object."""
 
+import threading
+
 import pytest
 
 from scripts.file_package import install, load, printed
 from scripts.host import Instance
+from scripts.issuer_api import PLACEHOLDERS, IssuerApi, get_holders
 from scripts.pulumi_host import PulumiHost
 
 pytestmark = pytest.mark.slow_variants("opentofu")
@@ -79,3 +82,69 @@ def test_destroy_reaches_renamed_and_unseen_objects(host):
 
     host.destroy().check()
     assert list(server.iterdir()) == []
+
+
+ISSUED = """\
+import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
+
+const api = defineApi(({ url }) => ({ baseUrl: url, lag: 0, verifyPath: false }));
+
+const token = z.string().optional().meta({ "x-sensitive": true, "x-computed": true });
+const login = z.object({ name: z.string(), token });
+const plain = z.object({ title: z.string(), hides: z.string(), note: z.string() });
+const props = plain.extend({ login, members: z.array(login) });
+
+export default new RestResource(api, { path: "/things/{id}", list: false, OPTIONS });
+"""
+MERGE = 'update: { method: "PATCH", merge: true }'
+ISSUING = {
+    "merged": f"props, {MERGE}",
+    "whole": 'props, update: { method: "PATCH", merge: false }',
+    "partial": "props, update: { partial: true }, omitUnchanged: true",
+    "late": f'props, {MERGE}, updateOnly: ["note"]',
+    "chosen": f'props: props.extend({{ login: login.optional().meta({{ "x-computed": true }}) }}), {MERGE}',
+    "output": f"props: plain, state: z.object({{ login }}), {MERGE}",
+}
+
+
+@pytest.fixture
+def issuer(host):
+    with IssuerApi() as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        host.settings["url"] = server.url
+        yield server
+        server.shutdown()
+
+
+def issuing_program(note, members):
+    def props(kind, hides):
+        plain = {"title": f"{kind}-{hides}", "hides": hides, "note": note}
+        if kind == "output":
+            return plain
+        login = {} if kind == "chosen" else {"login": {"name": "main"}}
+        return plain | login | {"members": [{"name": name} for name in members]}
+
+    # A request only has an output if the read does, and a mask there is refused.
+    rows = [(kind, hides) for kind in ISSUING for hides in PLACEHOLDERS if kind != "output" or hides == "empty"]
+    return {kind + hides.title(): Instance(kind.title(), props(kind, hides)) for kind, hides in rows}
+
+
+@pytest.mark.slow_variants("opentofu", "pulumi")
+def test_update_repeats_nested_issued_secrets(host, issuer):
+    scripts = {kind: ISSUED.replace("OPTIONS", options) for kind, options in ISSUING.items()}
+    config = {"properties": {"url": {"type": "string"}}}
+    install(host, scripts, config=config, permissions={"*": ["net=127.0.0.1"]})
+
+    def find_wrong_tokens():
+        holders = [(title, it) for title, fields in issuer.objects.items() for it in get_holders(fields)]
+        return [(title, it) for title, it in holders if it.get("token") != f"canary-{it['name']}"]
+
+    for note, members in [("first", "abc"), ("second", "abc"), ("second", "cb")]:
+        outcome = host.apply(issuing_program(note, members), refresh=True).check()
+        assert "canary" not in printed(outcome)
+        assert find_wrong_tokens() == []
+
+    # A partial update need not undo a rotation.
+    issuer.objects["partial-omit"]["login"]["token"] = "rotated"
+    host.apply(issuing_program("third", "cb")).check()
+    assert find_wrong_tokens() == [("partial-omit", {"name": "main", "token": "rotated"})]

@@ -137,7 +137,7 @@ pub(crate) struct UpdateRequest {
     /// omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resumed: Option<bool>,
-    /// The stored values of the omitted, sensitive props that the server chose. Omitted if there are none.
+    /// The next props that lack a secret which the server chose, with its stored value. Omitted if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub chosen_props: Option<Json>,
     /// The last `respelledValues` that `create` or `update` returned for the object. Otherwise omitted.

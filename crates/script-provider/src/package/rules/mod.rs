@@ -50,7 +50,8 @@ pub(super) use keywords::{
 pub(super) use node::{LifecycleRules, SchemaNode};
 pub(super) use plan::{Planner, merge_outputs, strip_pending_fields};
 pub(super) use refresh::{
-    find_reset_props, merge_remote, restore_omitted_values, visible_part, with_fallback, with_omitted_secrets,
+    find_reset_props, is_blank_secret, merge_remote, restore_omitted_values, visible_part, with_fallback,
+    with_omitted_secrets,
 };
 pub(super) use resets::{ResetRecord, Resetter};
 pub(super) use spelling::{Spelling, respell_by_shape, with_declared_names};

@@ -159,7 +159,7 @@ pub(in crate::package) fn with_omitted_secrets(
     let predecessor = comparator.match_prior_elements(node, prior, remote);
     map_children(remote, node.keys(&[remote]), |key, child| {
         let node = node.child(key, &[remote]);
-        let is_omitted = key.find(remote).is_none() || is_blanked(&node, predecessor(key), child);
+        let is_omitted = key.find(remote).is_none() || (is_blank_secret(&node, child) && !predecessor(key).is_null());
         if is_omitted && node.is_server_chosen() && node.holds_secret() {
             return predecessor(key).clone();
         }
@@ -167,9 +167,9 @@ pub(in crate::package) fn with_omitted_secrets(
     })
 }
 
-/// Returns `true` for the empty string that many APIs return for a secret that they have shown once.
-fn is_blanked(node: &SchemaNode<'_>, prior: &Value, value: &Value) -> bool {
-    value.as_str() == Some("") && !prior.is_null() && node.holds_secret()
+/// Returns `true` for the empty string or the mask that many APIs return for a secret that they have shown once.
+pub(in crate::package) fn is_blank_secret(node: &SchemaNode<'_>, value: &Value) -> bool {
+    node.holds_secret() && value.as_str().is_some_and(|text| text.trim_matches(['*', '•']).is_empty())
 }
 
 /// Restores the unreadable and the sensitive server-chosen values that an update did not return again.
@@ -178,25 +178,24 @@ pub(in crate::package) fn restore_omitted_values(
     node: &SchemaNode<'_>,
     prior: &Value,
     value: &Value,
+    config: &Value,
 ) -> Value {
     if prior.is_null() || !(node.holds_secret() || node.has_rules()) {
         return value.clone();
     }
 
-    let is_omitted = if value.is_known() {
-        value.is_null() && node.is_unreadable()
-    } else {
-        node.is_unreadable() || node.holds_secret()
-    };
-    // The configuration can set a prop to the empty string.
-    let is_blank_output = !node.is_prop && is_blanked(node, prior, value);
-    if (is_omitted || is_blank_output) && node.is_server_chosen() {
+    // Inside a dynamic attribute, which has no shape, a pending value is null instead of unknown.
+    let is_pending = !value.is_known() || (value.is_null() && node.shape.is_none());
+    let is_omitted =
+        if node.is_unreadable() { is_pending || value.is_null() } else { is_pending && node.holds_secret() };
+    let is_blank = config.is_null() && is_blank_secret(node, value);
+    if (is_omitted || is_blank) && node.is_server_chosen() {
         return prior.clone();
     }
 
     let predecessor = comparator.match_prior_elements(node, prior, value);
     map_children(value, node.keys(&[value]), |key, child| {
-        restore_omitted_values(comparator, &node.child(key, &[value]), predecessor(key), child)
+        restore_omitted_values(comparator, &node.child(key, &[value]), predecessor(key), child, key.get_or_null(config))
     })
 }
 

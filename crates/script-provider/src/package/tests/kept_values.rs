@@ -63,6 +63,7 @@ async fn omitted_secrets_keep_their_values() {
     for (returned, token, login) in [
         (json!({ "login": { "user": "v" } }), json!("t"), &kept),
         (json!({ "token": "", "login": { "user": "v", "password": "" } }), json!("t"), &kept),
+        (json!({ "token": "****", "login": { "user": "v", "password": "•••" } }), json!("t"), &kept),
         (json!({ "token": "new", "login": { "user": "v" } }), json!("new"), &kept),
         (json!({ "token": null, "login": cleared }), Json::Null, &cleared),
     ] {
@@ -73,6 +74,21 @@ async fn omitted_secrets_keep_their_values() {
             assert_eq!((&state["token"], &state["login"], &state["etag"]), (&token, login, &Json::Null), "{returned}");
         }
     }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn blank_output_only_replaces_a_configured_secret() {
+    let key = json!({ "type": "string", "x-computed": true, "x-sensitive": true });
+    let fixture = resource_fixture(key.clone(), json!({ "value": key })).await;
+
+    fixture.set_remote_object(&json!({}), &json!({ "value": "issued" }));
+    let created = fixture.apply_ok(&json!({}), None).await;
+
+    fixture.set_remote_object(&json!({}), &json!({ "value": "" }));
+    assert_eq!(fixture.render_diagnostics(&fixture.refresh(&created).await.1), "");
+    assert_eq!(state_json(&fixture.apply_ok(&json!({ "note": "b" }), Some(&created)).await)["value"], "issued");
+    assert_eq!(state_json(&fixture.apply_ok(&json!({ "value": "" }), Some(&created)).await)["value"], "");
 }
 
 #[needs(deno)]

@@ -6,15 +6,10 @@
  */
 
 import { DiagnosticsError } from "../../errors/diagnostics.ts";
-import { extraResult, rawRequest } from "../../protocol/context.ts";
+import { extraResult } from "../../protocol/context.ts";
 import { toStateFields } from "../../protocol/wire.ts";
 import type { SchemaCursor } from "../../schema/schema_cursor.ts";
-import {
-  getChild,
-  isEmpty,
-  type PlainObject,
-  toRecord,
-} from "../../values/values.ts";
+import { isEmpty, type PlainObject, toRecord } from "../../values/values.ts";
 import { readOutputs } from "./conversion.ts";
 import { omitsServerValue } from "./fields.ts";
 import { getReason } from "./lost_create.ts";
@@ -55,38 +50,32 @@ export function withIssuedValues(
   }]);
 }
 
-/** Returns the secrets of a create's `response` that a whole body would erase. */
-export function getRepeatedProps(
-  remote: Remote,
-  response: unknown,
-): PlainObject {
-  const { layout } = remote;
-  if (!layout.sendsWholeObject("update")) return {};
+/** Whether `value` is or contains a sensitive or an unreadable value that is set. */
+export function holdsIssuedValue(
+  schema: SchemaCursor,
+  value: unknown,
+): boolean {
+  if (isEmpty(value)) return false;
+  if (schema.isSensitive || schema.is("x-unreadable")) return true;
 
-  return pickIssued(layout.props, readChosenProps(remote, [response]));
-}
-
-/** Returns the stored secrets that a whole body would erase, because `read` lacks them. */
-export function getUnreadProps(remote: Remote, read: unknown): PlainObject {
-  if (!remote.layout.sendsWholeObject("update")) return {};
-
-  const stored = toRecord(getChild(remote.context[rawRequest], "chosenProps"));
-  const returned = readChosenProps(remote, [read]);
-  return Object.fromEntries(
-    Object.entries(stored).filter(([name]) => !(name in returned)),
+  const children = Array.isArray(value)
+    ? [...value.entries()]
+    : Object.entries(toRecord(value));
+  return children.some(([key, child]) =>
+    holdsIssuedValue(schema.child(key), child)
   );
 }
 
-/** Returns the sensitive and the unreadable fields of `values` that are set. */
+/** Returns the fields of `values` that hold an issued value. */
 function pickIssued(schema: SchemaCursor, values: unknown): PlainObject {
-  const entries = Object.entries(toRecord(values)).filter(([name, value]) => {
-    const field = schema.child(name);
-    return (field.isSensitive || field.is("x-unreadable")) && !isEmpty(value);
-  });
+  const entries = Object.entries(toRecord(values)).filter(([name, value]) =>
+    holdsIssuedValue(schema.child(name), value)
+  );
   return Object.fromEntries(entries);
 }
 
-function readChosenProps(
+/** Reads the props in which the configuration leaves a value to the server. */
+export function readChosenProps(
   { fields, layout, props }: Remote,
   responses: unknown[],
 ): PlainObject {
@@ -105,7 +94,8 @@ function readChosenProps(
 
     // A later response may have only a preview of an issued key.
     if (schema.is("x-unreadable")) values.reverse();
-    const value = values.find((value) => !isEmpty(value));
+    const value = values.find((value) => holdsIssuedValue(schema, value)) ??
+      values.find((value) => !isEmpty(value));
     return value === undefined ? [] : [[name, value]];
   });
 

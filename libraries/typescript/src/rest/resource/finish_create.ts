@@ -14,7 +14,7 @@ import {
   type PlainObject,
 } from "../../values/values.ts";
 import { ensureUnwrapped } from "./absent_props.ts";
-import { getRepeatedProps, reportChosenProps } from "./chosen_props.ts";
+import { reportChosenProps } from "./chosen_props.ts";
 import {
   type JobStatus,
   needsFinalRead,
@@ -24,6 +24,7 @@ import {
 } from "./confirmation.ts";
 import { extractOutputs, extractProps } from "./conversion.ts";
 import type { Created } from "./identity.ts";
+import { getRepeatedProps, withSecrets } from "./issued_secrets.ts";
 import { isDeferred } from "./jobs.ts";
 import { getReason } from "./lost_create.ts";
 import type { Remote, StepResult } from "./remote.ts";
@@ -72,11 +73,7 @@ export async function finishCreate(
   if (requestsUpdate(remote) || !isSameJson(initialProps, remote.props)) {
     const unread = read ? undefined : created.object;
     const issued = getRepeatedProps(remote, created.object);
-    const updated = await updateNewObject(
-      remote.withId(remote.id, { ...remote.props, ...issued }),
-      { ...initialProps, ...issued },
-      unread,
-    );
+    const updated = await updateNewObject(remote, initialProps, issued, unread);
     responses.unshift(updated.response);
 
     const { canRead, definition } = remote.layout;
@@ -248,8 +245,9 @@ function mapBooleans(
 }
 
 /**
- * Sends and confirms the update that follows a create. `unread` is the object
- * in the create's response, if no read has succeeded.
+ * Sends and confirms the update that follows a create. `issued` has the props
+ * with the server's secrets. `unread` is the object in the create's response, if
+ * no read has succeeded.
  *
  * Returns the object in the update's response, unless that describes a job, and
  * the one that a read returned afterwards.
@@ -257,9 +255,11 @@ function mapBooleans(
 async function updateNewObject(
   remote: Remote,
   initialProps: PlainObject | null,
+  issued: PlainObject,
   unread: unknown,
 ): Promise<{ response: unknown; read: PlainObject | null }> {
-  const updated = await sendAfterCreate(remote, initialProps, unread);
+  const [sender, currentProps] = withSecrets(remote, initialProps, issued);
+  const updated = await sendAfterCreate(sender, currentProps, unread);
   const jobStatus = await awaitUpdateJob(remote, updated);
   const response = isDeferred(updated.response) ? undefined : updated.object;
 

@@ -12,6 +12,7 @@ import {
   toRecord,
 } from "../../values/values.ts";
 import { createRequestBody } from "./conversion.ts";
+import { createOutputPatch } from "./issued_secrets.ts";
 import type { Remote } from "./remote.ts";
 
 /** Applies `changes` to the API's object, to send it back as a whole. */
@@ -23,7 +24,8 @@ export function createMergedBody(
   const step = remote.layout.getStep("update");
   const removals = createRemovalPatch(remote);
   const readableFields = applyMergePatch(object, removals);
-  const merged = applyMergePatch(readableFields, changes);
+  const outputs = createOutputPatch(remote, object);
+  const merged = [outputs, changes].reduce(applyMergePatch, readableFields);
 
   // Merging has dropped the null fields, which a merge patch needs at any depth.
   if (step.mergePatch) return restoreNulls(merged, changes);

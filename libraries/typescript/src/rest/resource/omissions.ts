@@ -69,6 +69,18 @@ export function findOmissions(
   return [...unset, ...omissions, ...findProbedPaths(remote)];
 }
 
+/** Returns those of `names` that an update leaves out instead of repeating their issued secrets. */
+export function findSparedProps(
+  { context, layout }: Remote,
+  names: string[],
+): Step[][] {
+  const isUnfinished = getChild(context[rawRequest], "unfinished") === true;
+  if (!layout.isPartial || isUnfinished) return [];
+  if (layout.definition.omitUnchanged === false) return [];
+
+  return toOmissions(layout, context, names.map((name) => [name]));
+}
+
 /** Returns the props that a planned update can omit for the sake of an unrecorded value. */
 export function findPlannedOmissions(
   layout: Layout,

@@ -17,7 +17,7 @@ import {
 } from "../../values/values.ts";
 import { ensureUnwrapped } from "./absent_props.ts";
 import { ensureIdUnchanged } from "./changed_id.ts";
-import { getUnreadProps, reportChosenProps } from "./chosen_props.ts";
+import { reportChosenProps } from "./chosen_props.ts";
 import { addSecrets } from "../client/client.ts";
 import {
   type JobStatus,
@@ -37,12 +37,13 @@ import { warnAboutErasedFields } from "./erasures.ts";
 import { isUnreadable } from "../client/error.ts";
 import { getUpdateFacts, requireFact } from "./facts.ts";
 import { ensureUpdatable } from "./immutable.ts";
+import { getUnreadProps, withSecrets } from "./issued_secrets.ts";
 import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
 import {
   ensureNoMaskedValueLost,
   mayEraseMaskedValue,
 } from "./masked_writes.ts";
-import { findOmissions } from "./omissions.ts";
+import { findOmissions, findSparedProps } from "./omissions.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { needsMergePatch, warnAboutKeptValues } from "./removals.ts";
 import {
@@ -94,12 +95,7 @@ export async function updateObject(
   const before = await readBeforeUpdate(remote, currentProps);
   if (before) ensureUnwrapped(remote, before.object);
 
-  const unread = getUnreadProps(remote, before?.object);
-  const updated = await sendPlannedUpdate(
-    remote.withId(remote.id, { ...remote.props, ...unread }),
-    { ...currentProps, ...unread },
-    before,
-  );
+  const updated = await sendPlannedUpdate(remote, currentProps, before);
   const jobStatus = await awaitUpdateJob(remote, updated);
 
   // The ID in the response of a job may be that of the job.
@@ -257,13 +253,18 @@ async function readBeforeUpdate(
  * change.
  */
 async function sendPlannedUpdate(
-  remote: Remote,
-  currentProps: PlainObject,
+  configured: Remote,
+  storedProps: PlainObject,
   before: Found | undefined,
 ): Promise<StepResult> {
+  const unread = getUnreadProps(configured, before?.object);
+  const [remote, currentProps] = withSecrets(configured, storedProps, unread);
   const { context, id, layout } = remote;
 
-  const omissions = findOmissions(remote, currentProps, before?.object);
+  const omissions = [
+    ...findOmissions(remote, currentProps, before?.object),
+    ...findSparedProps(remote, Object.keys(unread)),
+  ];
   ensureNoValueLost(layout, context, omissions);
 
   let props = remote.props ?? {};

@@ -22,8 +22,8 @@ use crate::lifecycle::recovery::{self, Comparison, Created};
 use crate::lifecycle::write_only::{lacks_record, store_hash};
 use crate::lifecycle::{self, PRIVATE};
 use crate::package::rules::{
-    Comparator, FunctionCache, Planner, SchemaNode, merge_outputs, restore_omitted_values, visible_part,
-    with_generated_defaults,
+    Comparator, FunctionCache, Planner, SchemaNode, is_blank_secret, merge_outputs, restore_omitted_values,
+    visible_part, with_generated_defaults,
 };
 
 /// The pauses between attempts to read an object that was just written.
@@ -181,8 +181,11 @@ impl TypedResource {
         let mut change = self.object_change(config, prior, &next_object, private);
         if prior.is_null() {
             change.config = self.without_autonames(context, &change.config);
-        } else if let Some(secrets) = self.chosen_secrets(prior, &change.omitted) {
-            change.prior = change.prior.with_attribute(CHOSEN_PROPS, secrets);
+        } else if self.secret_props().next().is_some() {
+            let restored = layout.with_fields(planned, &self.complete_fields(context, operation, next_fields).await);
+            if let Some(secrets) = self.chosen_secrets(&next_object, &restored, &change.omitted) {
+                change.prior = change.prior.with_attribute(CHOSEN_PROPS, secrets);
+            }
         }
 
         let script = self.component.script.configured(context, operation.method())?;
@@ -275,9 +278,10 @@ impl TypedResource {
     async fn complete_fields(&self, context: &Context, operation: &Operation, fields: &Value) -> Value {
         let Operation { config, prior, stored_fields, .. } = operation;
         let object = self.component.layout.with_fields(config, fields);
+        let configured = self.component.layout.to_fields(config);
 
         let restore = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
-            restore_omitted_values(comparator, root, stored_fields, fields)
+            restore_omitted_values(comparator, root, stored_fields, fields, &configured)
         };
         let restored = self.evaluate_with_fallback(context, &[config, prior, &object], restore).await;
 
@@ -394,11 +398,11 @@ impl TypedResource {
                     // A value that the server has yet to choose is therefore null there instead of unknown.
                     let is_pending = !planned.is_wholly_known() || (node.shape.is_none() && planned.is_null());
 
-                    // A later value of an unreadable field is not the real one, and neither is an empty secret.
+                    // A later value of an unreadable field is not the real one, and neither is a blank secret.
                     let is_later = source == Source::LaterProps;
-                    let is_placeholder = |returned: &Value| match returned.as_str() {
-                        Some("") => node.is_unreadable() || (is_later && node.holds_secret()),
-                        _ => node.is_unreadable() && is_later,
+                    let is_placeholder = |returned: &Value| {
+                        (node.is_unreadable() && (is_later || returned.as_str() == Some("")))
+                            || (is_blank_secret(node, returned) && (is_later || !is_pending))
                     };
 
                     if let Some(returned) = returned

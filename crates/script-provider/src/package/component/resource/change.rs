@@ -1,14 +1,15 @@
 //! Converts a typed resource's planned change to the script's format.
 
 use denobridge_core::cty::{Type, Value};
-use denobridge_core::planning::mark_sensitive;
+use denobridge_core::planning::{mark_sensitive, unknowns_as_null};
 use denobridge_framework::PrivateData;
 
 use super::{TypedResource, attribute, hidden_values};
-use crate::client::DETECT_WRITE_ONLY_CHANGES;
+use crate::client::{DETECT_WRITE_ONLY_CHANGES, values};
 use crate::lifecycle::{self, PRIVATE, object};
 use crate::package::component::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use crate::package::rules::{strip_pending_fields, with_readable_nested_defaults, with_static_defaults};
+use crate::package::schema::Property;
 
 /// The objects, in the script's format, of a create or an update.
 pub(super) struct ObjectChange {
@@ -48,13 +49,23 @@ impl TypedResource {
         self.with_returned_outputs(self.to_object(&object, omitted), &fields, private)
     }
 
-    /// Returns the stored values of the sensitive props in `omitted`. The server may not return them again.
-    pub(super) fn chosen_secrets(&self, object: &Value, omitted: &OmittedProps) -> Option<Value> {
+    /// Returns the props that are sensitive or have a sensitive part.
+    pub(super) fn secret_props(&self) -> impl Iterator<Item = &Property> {
         let layout = &self.component.layout;
-        let fields = layout.to_fields(&mark_sensitive(&self.schema.block, object));
+        layout.props.iter().filter(|prop| layout.rules.root().nested_attribute(&prop.script).holds_secret())
+    }
 
-        let props = layout.props.iter().filter(|prop| prop.metadata.sensitive && omitted.contains(&*prop.terraform));
-        let values = props.map(|prop| (prop.script.clone(), attribute(&fields, &prop.script).clone()));
+    /// Returns each prop of `restored` with a secret that the script's props lack. The server may not return it again.
+    pub(super) fn chosen_secrets(&self, planned: &Value, restored: &Value, omitted: &OmittedProps) -> Option<Value> {
+        let marked = mark_sensitive(&self.schema.block, restored);
+        let props = self.component.layout.script_props(&marked, &OmittedProps::new());
+
+        let is_restored = |name: &str| {
+            values::to_json(&unknowns_as_null(attribute(planned, name))) != values::to_json(attribute(restored, name))
+        };
+        let chosen =
+            self.secret_props().filter(|prop| omitted.contains(&*prop.terraform) || is_restored(&prop.terraform));
+        let values = chosen.map(|prop| (prop.script.clone(), attribute(&props, &prop.script).clone()));
         let secrets = Vec::from_iter(values.filter(|(_, value)| !value.is_null()));
         (!secrets.is_empty()).then(|| Value::object(secrets))
     }

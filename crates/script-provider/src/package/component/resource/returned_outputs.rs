@@ -15,7 +15,7 @@ use super::{TypedResource, attribute, hidden_values};
 use crate::client::values;
 use crate::lifecycle::PRIVATE;
 use crate::lifecycle::private_data::ReturnedOutput;
-use crate::package::rules::{Comparator, SchemaNode, with_fallback};
+use crate::package::rules::{Comparator, SchemaNode, is_blank_secret, with_fallback, with_omitted_secrets};
 use crate::package::schema::Property;
 
 /// A call that has returned outputs.
@@ -88,10 +88,12 @@ impl TypedResource {
                 let node = root.nested_attribute(name);
                 let (stored, shown) = (attribute(exchange.stored, name), attribute(&fields, name));
                 let returned = attribute(attribute(exchange.result, group), name);
+                let returned = &with_omitted_secrets(comparator, &node, shown, returned);
 
                 // A script often returns the state that it received, which says nothing about an edit.
                 let received = earlier.get(name).cloned().unwrap_or_else(|| values::to_json(stored));
-                let is_placeholder = node.is_unreadable() && (!exchange.is_write || returned.as_str() == Some(""));
+                let is_placeholder = is_blank_secret(&node, returned)
+                    || (node.is_unreadable() && (!exchange.is_write || returned.as_str() == Some("")));
                 let is_new = !returned.is_null()
                     && !shown.is_null()
                     && !is_placeholder

@@ -1,4 +1,4 @@
-"""An API that issues tokens inside its objects, and only returns them from the create."""
+"""An API that issues tokens inside its objects, and may only return them from the create."""
 
 import json
 from http import HTTPStatus
@@ -6,7 +6,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 # What a later response has in place of a token, by the object's `hides`.
-PLACEHOLDERS = {"omit": {}, "empty": {"token": ""}, "mask": {"token": "********"}}
+PLACEHOLDERS = {"omit": {}, "empty": {"token": ""}, "mask": {"token": "********"}, "nothing": None}
 
 
 class IssuerApi(ThreadingHTTPServer):
@@ -40,9 +40,10 @@ class _Handler(BaseHTTPRequestHandler):
             self._respond({}, HTTPStatus.NOT_FOUND)
             return
 
-        for holder in get_holders(fields):
-            holder.pop("token", None)
-            holder |= PLACEHOLDERS[fields["hides"]]
+        if (placeholder := PLACEHOLDERS[fields["hides"]]) is not None:
+            for holder in get_holders(fields):
+                holder.pop("token", None)
+                holder |= placeholder
         self._respond(fields | {"id": self._id})
 
     def do_PATCH(self) -> None:

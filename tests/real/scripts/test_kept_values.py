@@ -1,5 +1,6 @@
 """A run that succeeds has lost no value and no object."""
 
+import re
 import threading
 
 import pytest
@@ -129,11 +130,15 @@ def issuing_program(note, members):
     return {kind + hides.title(): Instance(kind.title(), props(kind, hides)) for kind, hides in rows}
 
 
-@pytest.mark.slow_variants("opentofu", "pulumi")
-def test_update_repeats_nested_issued_secrets(host, issuer):
+def install_issuing(host):
     scripts = {kind: ISSUED.replace("OPTIONS", options) for kind, options in ISSUING.items()}
     config = {"properties": {"url": {"type": "string"}}}
     install(host, scripts, config=config, permissions={"*": ["net=127.0.0.1"]})
+
+
+@pytest.mark.slow_variants("opentofu", "pulumi")
+def test_update_repeats_nested_issued_secrets(host, issuer):
+    install_issuing(host)
 
     def find_wrong_tokens():
         holders = [(title, it) for title, fields in issuer.objects.items() for it in get_holders(fields)]
@@ -148,3 +153,37 @@ def test_update_repeats_nested_issued_secrets(host, issuer):
     issuer.objects["partial-omit"]["login"]["token"] = "rotated"
     host.apply(issuing_program("third", "cb")).check()
     assert find_wrong_tokens() == [("partial-omit", {"name": "main", "token": "rotated"})]
+
+    # A new element inherits no token, and the mask of a removed one stops nothing.
+    host.apply(issuing_program("third", "bz")).check()
+    for fields in issuer.objects.values():
+        assert fields.get("members") in (None, [{"name": "b", "token": "canary-b"}, {"name": "z"}])
+
+
+@pytest.mark.slow_variants("opentofu", "pulumi")
+def test_update_keeps_the_issued_secret_of_an_import(host, issuer):
+    install_issuing(host)
+    rows = {"merged-nothing": "Merged", "partial-omit": "Partial", "merged-omit": "Merged"}
+
+    def props(title, note):
+        return {"title": title, "hides": title.split("-")[1], "note": note, "login": {"name": "a"}, "members": []}
+
+    def program(notes, imports=False):
+        pairs = zip(rows.items(), notes, strict=True)
+        return {
+            title.replace("-", ""): Instance(kind, props(title, note), title if imports else None)
+            for (title, kind), note in pairs
+        }
+
+    issuer.objects |= {title: props(title, "a") | {"login": {"name": "a", "token": "issued"}} for title in rows}
+    host.apply(program("aaa", imports=True)).check()
+    host.apply(program("bba")).check()
+
+    outcome = host.apply(program("bbb"))
+    assert not outcome.ok
+    assert "`login.token` has no stored value" in printed(outcome)
+    assert [it["login"].get("token") for it in issuer.objects.values()] == ["issued"] * 3
+
+    [(name, value)] = re.findall(r"(DENOBRIDGE_NO_SECRETS)=['\"]?([^\s'\"`]+)", printed(outcome))[:1]
+    host.workspace.env[name] = value
+    host.apply(program("bbb")).check()

@@ -233,7 +233,7 @@ function getUpdatableSchemas(layout: Layout): SchemaCursor[] {
 }
 
 /** Whether `schema`, or one inside it, passes `test`. */
-function contains(
+export function contains(
   schema: SchemaCursor,
   test: (schema: SchemaCursor) => boolean,
   depth = 0,

@@ -1,6 +1,6 @@
 /**
- * Repeats the secrets that the server has issued and that its reads hide, so
- * that an update does not erase them.
+ * Repeats the secrets that the server has issued, so that an update does not
+ * erase them.
  *
  * @module
  */
@@ -9,17 +9,21 @@ import { rawRequest } from "../../protocol/context.ts";
 import type { Step } from "../../schema/schema.ts";
 import type { SchemaCursor } from "../../schema/schema_cursor.ts";
 import {
+  copyTree,
   getChild,
   isEmpty,
   isRecord,
   isSameJson,
   type PlainObject,
+  setField,
   toArray,
   toRecord,
 } from "../../values/values.ts";
+import { narrowToProps } from "./branches.ts";
 import { holdsIssuedValue, readChosenProps } from "./chosen_props.ts";
-import { readMaskedProp } from "./conversion.ts";
+import { isSent, readMaskedProp } from "./conversion.ts";
 import { findCounterparts } from "./counterparts.ts";
+import { contains } from "./facts.ts";
 import type { Layout } from "./layout.ts";
 import { unmask } from "./masks.ts";
 import type { Remote } from "./remote.ts";
@@ -29,36 +33,52 @@ interface Place {
   schema: SchemaCursor;
   path: Step[];
   configured: unknown;
+  /** The value in the state, or in the response to the create. */
   issued: unknown;
-  /** What a read has there. Inside a list, one value for each element. */
-  returned: unknown[];
+  /** The value in a read, without masks. */
+  returned: unknown;
+  /** Whether the read has the object around this place. */
+  hasParent: boolean;
 }
 
-/** Returns the element of `issued` for each of the configured `items`. */
+/** The secrets that a request would erase. */
+export interface IssuedSecrets {
+  /** The props that need a secret, with that secret. */
+  filled: PlainObject;
+  /** The secrets of existing objects that are neither stored nor returned. */
+  unknownPaths: Step[][];
+}
+
+/** Returns the element of `list` for each of the configured `items`. */
 type Pairing = (
   schema: SchemaCursor,
   items: unknown[],
-  issued: unknown[],
+  list: unknown,
 ) => unknown[];
+
+const pairByFields: Pairing = (schema, items, list) => {
+  const names = new Map(schema.fields.map((name) => [name, name]));
+  return findCounterparts(items, list, names);
+};
 
 /** Returns the props that need a secret from a create's `response`, with that secret. */
 export function getRepeatedProps(
   remote: Remote,
   response: unknown,
 ): PlainObject {
-  const pair: Pairing = (schema, items, issued) => {
-    const names = new Map(schema.fields.map((name) => [name, name]));
-    return findCounterparts(items, issued, names);
-  };
-  return fillProps(remote, readChosenProps(remote, [response]), {}, pair);
+  const issued = readChosenProps(remote, [response]);
+  return collect(remote, issued, undefined, pairByFields).filled;
 }
 
-/** Returns the props that need a stored secret that `read` lacks, with that secret. */
-export function getUnreadProps(remote: Remote, read: unknown): PlainObject {
-  const stored = toRecord(getChild(remote.context[rawRequest], "chosenProps"));
+/** Finds the secrets that an update must repeat. `read` takes precedence over the state. */
+export function findIssuedSecrets(
+  remote: Remote,
+  read: unknown,
+): IssuedSecrets {
+  const stored = getChild(remote.context[rawRequest], "chosenProps");
 
   // The provider has already put each list into the order of the props.
-  return fillProps(remote, stored, read, (_schema, _items, issued) => issued);
+  return collect(remote, stored, read, (_, _items, list) => toArray(list));
 }
 
 /** Returns both sides of an update that sends the props in `filled`. */
@@ -77,136 +97,118 @@ export function withSecrets(
   ];
 }
 
-/** Returns a merge patch that sets each sensitive output that `read` has as `""`. */
-export function createOutputPatch(remote: Remote, read: unknown): PlainObject {
-  const { context, fields, layout } = remote;
-  const { currentState, currentSensitiveState } = toRecord(context[rawRequest]);
-  const patch: PlainObject = {};
-
-  const groups = [
-    [layout.state, currentState],
-    [layout.state.child("sensitive"), currentSensitiveState],
-  ] as const;
-  for (const [group, stored] of groups) {
-    for (const name of group.fields) {
-      const mapping = fields.getMapping(name);
-      if (mapping.decode || !isSameJson(mapping.read, mapping.write)) continue;
-
-      const schema = group.child(name);
-      const value = pickBlanked(
-        schema,
-        getChild(stored, name),
-        fields.read(read, name, schema),
-        group.isSensitive,
-      );
-      if (!isEmpty(value)) fields.write(patch, name, schema, { value });
-    }
-  }
-  return patch;
-}
-
-/** Returns the secrets in `stored` for which `returned` has `""`. */
-function pickBlanked(
-  schema: SchemaCursor,
-  stored: unknown,
-  returned: unknown,
-  isInSecret: boolean,
-): unknown {
-  const isSecret = isInSecret || schema.isSensitive;
-  if (!isRecord(stored)) return isSecret && returned === "" ? stored : null;
-
-  const entries = Object.entries(stored).map(([key, value]) => [
-    key,
-    pickBlanked(schema.child(key), value, getChild(returned, key), isSecret),
-  ]);
-  return Object.fromEntries(entries.filter(([, value]) => !isEmpty(value)));
-}
-
-function fillProps(
+function collect(
   remote: Remote,
-  issuedProps: PlainObject,
+  issuedProps: unknown,
   read: unknown,
   pair: Pairing,
-): PlainObject {
-  const { layout, props } = remote;
+): IssuedSecrets {
+  const { fields, layout, props } = remote;
+  const secrets: IssuedSecrets = { filled: {}, unknownPaths: [] };
 
-  const entries = Object.entries(issuedProps).map(([name, issued]) => {
+  for (const name of layout.propNames) {
     const schema = layout.props.child(name);
-    const shown = unmask(schema, readMaskedProp(remote, read, name), undefined);
-    const place = { schema, path: [name], configured: props?.[name], issued };
-    return [name, fill(layout, { ...place, returned: [shown] }, pair)] as const;
-  });
-  return Object.fromEntries(
-    entries.filter(([name, value]) =>
-      value !== undefined && !isSameJson(value, props?.[name])
-    ),
-  );
+    const issued = getChild(issuedProps, name);
+    if (!isSent(layout, "update", name) || !mayHoldOne(schema, issued)) {
+      continue;
+    }
+
+    const configured = props?.[name];
+    const returned = unmask(schema, readMaskedProp(remote, read, name), null);
+
+    // A `null` says that the object has no such secret.
+    const hasParent = read !== undefined && fields.read(read, name) !== null;
+    const root = { schema, path: [name], configured, issued, returned };
+
+    for (const place of findOmitted(layout, { ...root, hasParent }, pair)) {
+      const value = complete(place) ?? getReturnedSecret(layout, place);
+      if (value !== undefined) {
+        secrets.filled[name] ??= copyTree(configured);
+        setField(secrets.filled, place.path.map(String), value);
+      } else if (isUnknownSecret(place)) {
+        secrets.unknownPaths.push(place.path);
+      }
+    }
+  }
+  return secrets;
 }
 
-/** Returns the configured value of a place, with the secrets that a request would erase. */
-function fill(layout: Layout, place: Place, pair: Pairing): unknown {
-  const { schema, path, configured, issued, returned } = place;
-  if (!holdsIssuedValue(schema, issued)) return configured;
+/** Yields the places that the server chooses, and that a request would erase. */
+function* findOmitted(
+  layout: Layout,
+  place: Place,
+  pair: Pairing,
+): Generator<Place> {
+  const { schema, path, configured } = place;
+  if (!mayHoldOne(schema, place.issued)) return;
 
   if (configured === undefined) {
-    const isAtRisk = schema.isComputed && !keepsOmitted(layout, path);
-    return isAtRisk ? complete(place) : undefined;
-  }
+    if (schema.isComputed && !keepsOmitted(layout, path)) yield place;
+  } else if (Array.isArray(configured)) {
+    const issued = pair(schema.child(0), configured, place.issued);
+    const returned = pairByFields(schema.child(0), configured, place.returned);
 
-  if (Array.isArray(configured)) {
-    const partners = pair(schema.child(0), configured, toArray(issued));
-    return configured.map((item, index) =>
-      fill(layout, {
-        schema: schema.child(index),
-        path: [...path, index],
-        configured: item,
-        issued: partners[index],
-        returned: returned.flatMap(toArray),
-      }, pair)
-    );
-  }
-  if (!isRecord(configured)) return configured;
+    for (const index of configured.keys()) {
+      const element = enter({ ...place, issued, returned }, index);
+      yield* findOmitted(layout, element, pair);
+    }
+  } else if (isRecord(configured)) {
+    const branch = { ...place, schema: narrowToProps(schema, configured) };
+    const keys = new Set([...branch.schema.fields, ...Object.keys(configured)]);
 
-  return mapFields(place, configured, (field) => fill(layout, field, pair));
+    for (const key of keys) {
+      yield* findOmitted(layout, enter(branch, key), pair);
+    }
+  }
 }
 
-/**
- * Returns the value of a place that the server chooses as a whole, or nothing if
- * the read has all of its secrets.
- */
+function enter(parent: Place, key: Step): Place {
+  return {
+    schema: parent.schema.child(key),
+    path: [...parent.path, key],
+    configured: getChild(parent.configured, key),
+    issued: getChild(parent.issued, key),
+    returned: getChild(parent.returned, key),
+    hasParent: parent.returned != null,
+  };
+}
+
+/** Whether a value of `schema` can be or contain an issued secret. */
+function mayHoldOne(schema: SchemaCursor, issued: unknown): boolean {
+  const isHidden = (field: SchemaCursor): boolean =>
+    field.isSensitive || field.is("x-unreadable");
+
+  return holdsIssuedValue(schema, issued) ||
+    contains(schema, (field) => field.isComputed && contains(field, isHidden));
+}
+
+/** Returns the read's value with the issued secrets that it lacks, if it lacks any. */
 function complete(place: Place): unknown {
-  if (!holdsIssuedValue(place.schema, place.issued)) return undefined;
+  const { schema, issued, returned } = place;
+  if (!holdsIssuedValue(schema, issued)) return undefined;
+  if (isEmpty(returned)) return issued;
+  if (!isRecord(returned)) return undefined;
 
-  const [shown] = place.returned.filter((value) => !isEmpty(value));
-  if (shown === undefined) return place.issued;
-
-  // Inside a list, the read's value may be that of another element.
-  const isInList = place.path.some((step) => typeof step === "number");
-  if (!isRecord(shown) || isInList) return undefined;
-
-  const completed = mapFields(place, shown, complete);
-  return isSameJson(completed, shown) ? undefined : completed;
+  const completed = { ...returned };
+  for (const key of Object.keys(toRecord(issued))) {
+    const value = complete(enter(place, key));
+    if (value !== undefined) completed[key] = value;
+  }
+  return isSameJson(completed, returned) ? undefined : completed;
 }
 
-/** Returns `object` with what `resolve` returns for each issued field. */
-function mapFields(
-  { schema, path, configured, issued, returned }: Place,
-  object: PlainObject,
-  resolve: (field: Place) => unknown,
-): PlainObject {
-  const entries = Object.entries(toRecord(issued)).map(([key, value]) => [
-    key,
-    resolve({
-      schema: schema.child(key),
-      path: [...path, key],
-      configured: getChild(configured, key),
-      issued: value,
-      returned: returned.map((parent) => getChild(parent, key)),
-    }),
-  ]);
+/** Returns a secret of the read for a partial body. A whole one repeats it anyway. */
+function getReturnedSecret(
+  layout: Layout,
+  { schema, returned }: Place,
+): unknown {
+  const isNeeded = !layout.sendsWholeObject("update") &&
+    !schema.is("x-unreadable") && holdsIssuedValue(schema, returned);
+  return isNeeded ? returned : undefined;
+}
 
-  const resolved = entries.filter(([, value]) => value !== undefined);
-  return { ...object, ...Object.fromEntries(resolved) };
+function isUnknownSecret({ schema, returned, hasParent }: Place): boolean {
+  return hasParent && schema.isSensitive && isEmpty(returned);
 }
 
 /** Whether the server keeps the value at `path` if an update leaves it out. */

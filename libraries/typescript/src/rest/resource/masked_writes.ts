@@ -271,9 +271,9 @@ function erasesMask(
     const isOmitted = hasParent && getAtPath(props, path) === undefined;
     if (layout.isMergePatch && isOmitted && !mask.isEmbedded) return false;
 
-    // The plan shows the removal of a whole element.
+    // The plan shows the removal of a whole element. A new one gets its own issued secret.
     const isUnmatched = mask.isInNewElement && !storedMask.isInNewElement;
-    return !isUnmatched || !replacesElement(path);
+    return !isUnmatched || !(mask.schema.isComputed || replacesElement(path));
   });
 }
 

@@ -11,8 +11,8 @@ import {
   type PlainObject,
   toRecord,
 } from "../../values/values.ts";
+import { createOutputPatch } from "./blank_outputs.ts";
 import { createRequestBody } from "./conversion.ts";
-import { createOutputPatch } from "./issued_secrets.ts";
 import type { Remote } from "./remote.ts";
 
 /** Applies `changes` to the API's object, to send it back as a whole. */

@@ -69,16 +69,16 @@ export function findOmissions(
   return [...unset, ...omissions, ...findProbedPaths(remote)];
 }
 
-/** Returns those of `names` that an update leaves out instead of repeating their issued secrets. */
+/** Returns what an update leaves out, instead of repeating the issued secrets at `paths`. */
 export function findSparedProps(
   { context, layout }: Remote,
-  names: string[],
+  paths: Step[][],
 ): Step[][] {
   const isUnfinished = getChild(context[rawRequest], "unfinished") === true;
   if (!layout.isPartial || isUnfinished) return [];
   if (layout.definition.omitUnchanged === false) return [];
 
-  return toOmissions(layout, context, names.map((name) => [name]));
+  return toOmissions(layout, context, paths);
 }
 
 /** Returns the props that a planned update can omit for the sake of an unrecorded value. */

@@ -96,6 +96,21 @@ export function ensureNoValueLost(
   if (errors.length > 0) throw new DiagnosticsError(errors);
 }
 
+/** Throws if an update would erase an imported object's issued secret at one of `paths`. */
+export function ensureNoSecretLost(
+  layout: Layout,
+  context: CallContext,
+  paths: Step[][],
+  omitted: Step[][],
+): void {
+  if (!isImported(context) || !hasUpdateRequest(layout.definition)) return;
+
+  const errors = paths
+    .filter((path) => !canOmit(layout, path) && !isInside(omitted, path))
+    .map((path) => describeRisk(layout, context, path));
+  if (errors.length > 0) throw new DiagnosticsError(errors);
+}
+
 /**
  * Returns a plan's warning for each unrecorded value that the update cannot
  * preserve. An error would also block a destroy, which plans an update first.
@@ -120,12 +135,17 @@ function findRisks(
     isSecret(layout, path) && !isKeptWhenRemoved(getField(layout, path));
   const isPreserved = (path: Step[]): boolean =>
     canOmit(layout, path) && !mayErase(path);
-  const isOmitted = (path: Step[]): boolean =>
-    omitted.some((steps) => steps.every((step, index) => step === path[index]));
 
   return findUnrecordedPaths(layout, context)
-    .filter((path) => !isPreserved(path) && !isOmitted(path))
+    .filter((path) => !isPreserved(path) && !isInside(omitted, path))
     .map((path) => describeRisk(layout, context, path));
+}
+
+/** Whether `path` is one of `parents`, or inside one. */
+function isInside(parents: Step[][], path: Step[]): boolean {
+  return parents.some((steps) =>
+    steps.every((step, index) => step === path[index])
+  );
 }
 
 /** Explains what an update does about the value at `path`. */

@@ -37,7 +37,7 @@ import { warnAboutErasedFields } from "./erasures.ts";
 import { isUnreadable } from "../client/error.ts";
 import { getUpdateFacts, requireFact } from "./facts.ts";
 import { ensureUpdatable } from "./immutable.ts";
-import { getUnreadProps, withSecrets } from "./issued_secrets.ts";
+import { findIssuedSecrets, withSecrets } from "./issued_secrets.ts";
 import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
 import {
   ensureNoMaskedValueLost,
@@ -52,7 +52,7 @@ import {
   reportRespellings,
 } from "./respellings.ts";
 import { collectSecrets } from "../../schema/secrets.ts";
-import { ensureNoValueLost } from "./unreadable.ts";
+import { ensureNoSecretLost, ensureNoValueLost } from "./unreadable.ts";
 import {
   type Found,
   readExisting,
@@ -257,13 +257,19 @@ async function sendPlannedUpdate(
   storedProps: PlainObject,
   before: Found | undefined,
 ): Promise<StepResult> {
-  const unread = getUnreadProps(configured, before?.object);
-  const [remote, currentProps] = withSecrets(configured, storedProps, unread);
+  const { filled, unknownPaths } = findIssuedSecrets(
+    configured,
+    before?.object,
+  );
+  const [remote, currentProps] = withSecrets(configured, storedProps, filled);
   const { context, id, layout } = remote;
 
   const omissions = [
     ...findOmissions(remote, currentProps, before?.object),
-    ...findSparedProps(remote, Object.keys(unread)),
+    ...findSparedProps(remote, [
+      ...Object.keys(filled).map((name) => [name]),
+      ...unknownPaths,
+    ]),
   ];
   ensureNoValueLost(layout, context, omissions);
 
@@ -271,6 +277,7 @@ async function sendPlannedUpdate(
   if (before) {
     const names = omissions.filter((path) => path.length === 1).flat();
     ensureNoMaskedValueLost(remote, currentProps, before.object, names);
+    ensureNoSecretLost(layout, context, unknownPaths, omissions);
     props = { ...props, ...await findDriftedProps(remote, before.object) };
   }
 

@@ -133,7 +133,7 @@ def issuing_program(note, members):
 def install_issuing(host):
     scripts = {kind: ISSUED.replace("OPTIONS", options) for kind, options in ISSUING.items()}
     config = {"properties": {"url": {"type": "string"}}}
-    install(host, scripts, config=config, permissions={"*": ["net=127.0.0.1"]})
+    install(host, scripts, config=config, permissions={"*": ["net=127.0.0.1"]}, process="shared")
 
 
 @pytest.mark.slow_variants("opentofu", "pulumi")

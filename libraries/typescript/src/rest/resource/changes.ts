@@ -16,6 +16,7 @@ import { findAbsentSecrets } from "./absent_props.ts";
 import { isAlike } from "./confirmation.ts";
 import { extractProps } from "./conversion.ts";
 import { isKeptWhenRemoved } from "./fields.ts";
+import { isWithheld } from "./masks.ts";
 import type { Remote } from "./remote.ts";
 import { isVariantField } from "./variants.ts";
 
@@ -56,6 +57,7 @@ export function findChanges(
 function splitChange(change: Change): Change[] {
   const { path, schema, stored, planned, observed } = change;
   if (schema.is("x-unreadable") || isSameJson(stored, planned)) return [];
+  if (isWithheld(schema, observed)) return [];
   if (!isRecord(planned) || !isRecord(observed)) return [change];
 
   // Include the stored keys, because the change may have removed a field.

@@ -20,6 +20,7 @@ import { extractProps } from "./conversion.ts";
 import { describeDifference } from "./difference.ts";
 import { REPLACE_ADVICE } from "../client/error.ts";
 import type { Layout } from "./layout.ts";
+import { isWithheld } from "./masks.ts";
 import type { Remote } from "./remote.ts";
 
 const FOREIGN_OBJECT_HINT =
@@ -228,7 +229,8 @@ function mayBeOmitted(pair: Pair): boolean {
 /** Whether a response cannot show that a stored value has changed. */
 export function isNoDrift(pair: Pair): boolean {
   const { schema, actual, isMapEntry } = pair;
-  const isHidden = actual === undefined && !isMapEntry;
+  const isHidden = (actual === undefined && !isMapEntry) ||
+    isWithheld(schema, actual);
 
   return isHidden || schema.is("x-unreadable") || isUnsetOnBothSides(pair);
 }

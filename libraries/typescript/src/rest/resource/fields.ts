@@ -21,6 +21,7 @@ import { narrowToProps, narrowToResponse } from "./branches.ts";
 import { findCounterparts } from "./counterparts.ts";
 import type { FieldMapping, FieldName } from "./definition.ts";
 import { inferEmptyValue } from "./empty_values.ts";
+import { isMask } from "./masks.ts";
 import type { RestOptions } from "../client/options.ts";
 import { changesVariant, isVariantField } from "./variants.ts";
 
@@ -429,6 +430,15 @@ export class Fields {
       fields.set(apiName, encoded);
     }
 
+    // What the server chose for the old variant goes with it.
+    if (isMerge && isRecord(previous)) {
+      const kept = new Set([...apiNames.values(), ...Object.keys(object)]);
+      for (const [key, apiName] of previousNames) {
+        if (kept.has(apiName) || !schema.child(key).isComputed) continue;
+        fields.set(apiName, null);
+      }
+    }
+
     return Object.fromEntries(fields);
   }
 }
@@ -438,7 +448,7 @@ function getRepeatedValue(schema: SchemaCursor, change: Change): unknown {
   const { isMerge, isNewVariant, serverValue } = change;
 
   // `null` means that the server has not chosen a value, so omit the field.
-  if (serverValue == null) return undefined;
+  if (serverValue == null || isKeptMask(schema, serverValue)) return undefined;
 
   const isOutdated = isNewVariant && isVariantField(schema);
   if (!isOutdated) return serverValue;
@@ -564,6 +574,11 @@ export function getUndeclaredKeys(
 /** Whether the API cannot unset a field, so that an update omits a removed one. */
 export function isKeptWhenRemoved(schema: SchemaCursor): boolean {
   return schema.is("x-keep-when-removed");
+}
+
+/** Whether the server's `value` is the mask of a field that an update can leave out. */
+export function isKeptMask(schema: SchemaCursor, value: unknown): boolean {
+  return isKeptWhenRemoved(schema) && isMask(value);
 }
 
 /**

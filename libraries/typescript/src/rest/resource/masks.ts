@@ -100,6 +100,12 @@ export function findMasks(
   return masks;
 }
 
+/** Whether a read lacks a secret that the server can issue, so that the state keeps it. */
+export function isWithheld(schema: SchemaCursor, returned: unknown): boolean {
+  const isBlank = returned === undefined || returned === "";
+  return isBlank && schema.isSensitive && schema.isComputed;
+}
+
 /** Whether a value is absent, or is the empty one that an import stores instead. */
 export function isAbsent(schema: SchemaCursor, value: unknown): boolean {
   if (value == null) return true;

@@ -4,15 +4,19 @@
  * @module
  */
 
+import { omitUndefined } from "../../protocol/wire.ts";
+import type { SchemaCursor } from "../../schema/schema_cursor.ts";
 import {
   getChild,
   isContainer,
+  isEmpty,
   isRecord,
   type PlainObject,
   toRecord,
 } from "../../values/values.ts";
 import { createOutputPatch } from "./blank_outputs.ts";
-import { createRequestBody } from "./conversion.ts";
+import { createRequestBody, readMaskedProp } from "./conversion.ts";
+import { isKeptMask } from "./fields.ts";
 import type { Remote } from "./remote.ts";
 
 /** Applies `changes` to the API's object, to send it back as a whole. */
@@ -22,7 +26,7 @@ export function createMergedBody(
   changes: PlainObject,
 ): unknown {
   const step = remote.layout.getStep("update");
-  const removals = createRemovalPatch(remote);
+  const removals = createRemovalPatch(remote, object);
   const readableFields = applyMergePatch(object, removals);
   const outputs = createOutputPatch(remote, object);
   const merged = [outputs, changes].reduce(applyMergePatch, readableFields);
@@ -45,9 +49,11 @@ export function createMergedBody(
 
 /**
  * Returns a merge patch that removes the write-only and unreadable props. The
- * API may return a mask or a hash for them, which must not be written back.
+ * API may return a mask or a hash for them, which must not be written back. It
+ * also removes the mask of each field that the server keeps if it is omitted.
  */
-function createRemovalPatch({ layout, fields }: Remote): PlainObject {
+function createRemovalPatch(remote: Remote, object: PlainObject): PlainObject {
+  const { layout, fields } = remote;
   const removals: PlainObject = {};
 
   const writeOnlySchema = layout.props.child("writeOnly");
@@ -59,10 +65,29 @@ function createRemovalPatch({ layout, fields }: Remote): PlainObject {
     const schema = layout.props.child(name);
     if (schema.is("x-unreadable")) {
       fields.write(removals, name, schema, { value: null });
+    } else if (!fields.getMapping(name).encode) {
+      const value = removeKeptMasks(
+        schema,
+        readMaskedProp(remote, object, name),
+      );
+      if (value !== undefined) fields.write(removals, name, schema, { value });
     }
   }
 
   return removals;
+}
+
+/** Returns a merge patch for the masks in `returned` that a request can omit, if it has any. */
+function removeKeptMasks(schema: SchemaCursor, returned: unknown): unknown {
+  if (isKeptMask(schema, returned)) return null;
+  if (!isRecord(returned)) return undefined;
+
+  const patch = omitUndefined(Object.fromEntries(
+    Object.entries(returned).map((
+      [key, value],
+    ) => [key, removeKeptMasks(schema.child(key), value)]),
+  ));
+  return isEmpty(patch) ? undefined : patch;
 }
 
 /** Applies a JSON Merge Patch (RFC 7396), without modifying `target`. */

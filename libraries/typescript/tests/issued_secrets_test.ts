@@ -1,0 +1,117 @@
+// Updates of secrets that a server can issue, and that its reads hide.
+import { deepEqual, rejects } from "node:assert/strict";
+import { z } from "@zod/zod";
+import { defineApi, RestResource } from "../rest.ts";
+import { call } from "../testing.ts";
+import { fakeApi } from "./fake_api.ts";
+
+const secret = z.string().optional().meta({
+  "x-computed": true,
+  "x-sensitive": true,
+});
+
+/** Updates the prop `hook`. Returns the request's value, and the summaries of the diagnostics. */
+async function update({ schema, step, stored, next, before, after }) {
+  let sent;
+  await using server = fakeApi(({ method, text }) => {
+    if (method !== "GET") sent = JSON.parse(text);
+    return { hook: sent ? after : before };
+  });
+
+  const api = defineApi(() => ({ baseUrl: server.url, lag: 0 }));
+  const provider = new RestResource(api, {
+    path: "/things/{id}",
+    update: step,
+    omitUnchanged: false,
+    props: z.object({ hook: schema }),
+  });
+  const result = await call(provider, "update", {
+    id: "1",
+    nextProps: { hook: next },
+    currentProps: { hook: stored },
+    currentState: null,
+  });
+
+  const summaries = (result?.diagnostics ?? []).map((it) => it.summary);
+  return { sent: sent?.hook, summaries };
+}
+
+Deno.test("a read need not show a configured secret", async () => {
+  const object = z.object({ url: z.string(), secret });
+  const step = { partial: true };
+  const stored = { url: "a" };
+  const next = { url: "a", secret: "own" };
+
+  for (const shown of [stored, { url: "a", secret: "" }]) {
+    for (const isList of [false, true]) {
+      const wrap = (value) => isList ? [value] : value;
+      const result = await update({
+        schema: isList ? z.array(object) : object,
+        step,
+        stored: wrap(stored),
+        next: wrap(next),
+        before: wrap(shown),
+        after: wrap(shown),
+      });
+      deepEqual(result, { sent: wrap(next), summaries: [] });
+    }
+  }
+
+  // The fields beside it are still confirmed.
+  const ignored = update({
+    schema: object,
+    step,
+    stored,
+    next: { ...next, url: "b" },
+    before: stored,
+    after: stored,
+  });
+  await rejects(ignored, /The server ignored a change/);
+});
+
+Deno.test("a whole body omits a masked secret that the server keeps", async () => {
+  const kept = z.string().optional().meta({
+    ...secret.meta(),
+    "x-keep-when-removed": true,
+  });
+
+  for (const merge of [false, true]) {
+    const result = await update({
+      schema: z.object({ url: z.string(), secret: kept }),
+      step: { method: "PUT", merge },
+      stored: { url: "a" },
+      next: { url: "b" },
+      before: { url: "a", secret: "********" },
+      after: { url: "b", secret: "********" },
+    });
+    deepEqual(result, { sent: { url: "b" }, summaries: [] });
+  }
+});
+
+Deno.test("a merge clears the secret of the previous variant", async () => {
+  const schema = z.discriminatedUnion("type", [
+    z.object({ type: z.literal("hmac"), secret }),
+    z.object({ type: z.literal("none") }),
+  ]);
+  const cases = [
+    [{ mergePatch: true }, { type: "none", secret: null }],
+    [{ method: "PUT", merge: true }, { type: "none" }],
+  ];
+
+  const before = { type: "hmac", secret: "issued" };
+
+  for (const [step, sent] of cases) {
+    for (const stored of [{ type: "hmac" }, before]) {
+      const next = { type: "none" };
+      const result = await update({
+        schema,
+        step,
+        stored,
+        next,
+        before,
+        after: next,
+      });
+      deepEqual(result, { sent, summaries: [] });
+    }
+  }
+});

@@ -11,11 +11,15 @@ const secret = z.string().optional().meta({
 });
 
 /** Updates the prop `hook`. Returns the request's value, and the summaries of the diagnostics. */
-async function update({ schema, step, stored, next, before, after }) {
+async function update(
+  { schema, step, stored, next, before, after, response = after },
+) {
   let sent;
   await using server = fakeApi(({ method, text }) => {
-    if (method !== "GET") sent = JSON.parse(text);
-    return { hook: sent ? after : before };
+    if (method === "GET") return { hook: sent ? after : before };
+
+    sent = JSON.parse(text);
+    return { hook: response };
   });
 
   const api = defineApi(() => ({ baseUrl: server.url, lag: 0 }));
@@ -67,6 +71,24 @@ Deno.test("a read need not show a configured secret", async () => {
     after: stored,
   });
   await rejects(ignored, /The server ignored a change/);
+});
+
+Deno.test("a response with another secret causes a warning", async () => {
+  const warning = "The server returned another secret";
+  const cases = [["new", [warning]], ["own", []], ["********", []]];
+
+  for (const [returned, expected] of cases) {
+    const { summaries } = await update({
+      schema: z.object({ url: z.string(), secret }),
+      step: { partial: true },
+      stored: { url: "a", secret: "own" },
+      next: { url: "b", secret: "own" },
+      before: { url: "a" },
+      after: { url: "b" },
+      response: { url: "b", secret: returned },
+    });
+    deepEqual(summaries, expected);
+  }
 });
 
 Deno.test("a whole body omits a masked secret that the server keeps", async () => {

@@ -10,6 +10,7 @@
  */
 
 import { extraResult, rawRequest } from "../../protocol/context.ts";
+import type { SchemaCursor } from "../../schema/schema_cursor.ts";
 import {
   getAtPath,
   getChild,
@@ -23,6 +24,8 @@ import { Comparison } from "./comparison.ts";
 import { isAlike } from "./confirmation.ts";
 import { extractProps } from "./conversion.ts";
 import { isNoDrift, propMatches } from "./drift.ts";
+import { contains } from "./facts.ts";
+import { isWithheld } from "./masks.ts";
 import type { Remote } from "./remote.ts";
 
 /** A value may be a secret, and the host may store the digests in plaintext. */
@@ -119,6 +122,38 @@ export async function reportRespellings(
 
   const respelledValues: Respellings = { salt, digests };
   Object.assign(context[extraResult] ?? {}, { respelledValues });
+}
+
+/** Warns if the `response` to an update has another secret than the configured one, which `read` withholds. */
+export function warnAboutReplacedSecrets(
+  remote: Remote,
+  response: PlainObject,
+  read: PlainObject,
+): void {
+  // A response need not have the form of a read, so only decode it if necessary.
+  const isIssuable = (schema: SchemaCursor): boolean =>
+    isWithheld(schema, undefined);
+  if (!contains(remote.layout.props, isIssuable)) return;
+
+  const changes = findChanges(remote, {}, response);
+  const readProps = extractProps(remote, read);
+
+  for (const { path, schema, planned, observed } of changes) {
+    const isReplaced = planned != null && observed != null &&
+      !isAlike(planned, observed);
+    if (!isReplaced || !isWithheld(schema, getAtPath(readProps, path))) {
+      continue;
+    }
+
+    // With a path, Terraform would quote the line that has the secret.
+    remote.context.warn(
+      "The server returned another secret",
+      `The response to the update has another \`${
+        path.join(".")
+      }\`. The state has the configured one, which may no longer work.\n\n` +
+        "hint: if the server issues a new secret in each update, remove the value from the configuration. The next update then stores it",
+    );
+  }
 }
 
 /**

@@ -50,6 +50,7 @@ import {
   findIgnoredChanges,
   type IgnoredChange,
   reportRespellings,
+  warnAboutReplacedSecrets,
 } from "./respellings.ts";
 import { collectSecrets } from "../../schema/secrets.ts";
 import { ensureNoSecretLost, ensureNoValueLost } from "./unreadable.ts";
@@ -120,6 +121,9 @@ export async function updateObject(
   } else if (confirmedObject) {
     const previous = before?.object;
     await reportRespellings(remote, currentProps, confirmedObject, previous);
+  }
+  if (confirmedObject && isRecord(updated.object) && !jobStatus.hasJob) {
+    warnAboutReplacedSecrets(remote, updated.object, confirmedObject);
   }
   if (before && confirmedObject) {
     warnAboutErasedFields(remote, currentProps, before.object, confirmedObject);

@@ -10,11 +10,22 @@ const secret = z.string().optional().meta({
   "x-sensitive": true,
 });
 
+interface Scenario {
+  schema: z.ZodType;
+  step: object;
+  stored: unknown;
+  next: unknown;
+  /** What reads return before and after the request. */
+  before: unknown;
+  after: unknown;
+  response?: unknown;
+}
+
 /** Updates the prop `hook`. Returns the request's value, and the summaries of the diagnostics. */
 async function update(
-  { schema, step, stored, next, before, after, response = after },
+  { schema, step, stored, next, before, after, response = after }: Scenario,
 ) {
-  let sent;
+  let sent: { hook: unknown } | undefined;
   await using server = fakeApi(({ method, text }) => {
     if (method === "GET") return { hook: sent ? after : before };
 
@@ -36,7 +47,8 @@ async function update(
     currentState: null,
   });
 
-  const summaries = (result?.diagnostics ?? []).map((it) => it.summary);
+  const diagnostics = (result?.diagnostics ?? []) as { summary: string }[];
+  const summaries = diagnostics.map((it) => it.summary);
   return { sent: sent?.hook, summaries };
 }
 
@@ -48,7 +60,7 @@ Deno.test("a read need not show a configured secret", async () => {
 
   for (const shown of [stored, { url: "a", secret: "" }]) {
     for (const isList of [false, true]) {
-      const wrap = (value) => isList ? [value] : value;
+      const wrap = (value: unknown) => isList ? [value] : value;
       const result = await update({
         schema: isList ? z.array(object) : object,
         step,

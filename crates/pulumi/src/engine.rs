@@ -226,7 +226,7 @@ impl LogWorker {
     async fn deliver(&mut self, request: LogRequest) {
         let response = tokio::time::timeout(SEND_TIMEOUT, async {
             let client = self.client().await?;
-            client.log(request).await.ok()
+            client.log(authorized(request, std::env::var("PULUMI_RPC_TOKEN").ok())).await.ok()
         })
         .await;
 
@@ -248,6 +248,17 @@ impl LogWorker {
 
         self.connection.as_mut().map(|(_, client)| client)
     }
+}
+
+/// Adds the engine's token, without which it rejects a call under `PULUMI_GRPC_AUTH=require`.
+fn authorized<T>(message: T, token: Option<String>) -> tonic::Request<T> {
+    let mut request = tonic::Request::new(message);
+    if let Some(token) = token
+        && let Ok(value) = format!("Bearer {token}").parse()
+    {
+        request.metadata_mut().insert("authorization", value);
+    }
+    request
 }
 
 /// The engine's log for one resource.
@@ -293,6 +304,12 @@ mod tests {
     use super::*;
 
     // The test never yields, so the queue is not drained.
+    #[test]
+    fn sends_the_token_of_the_engine() {
+        assert_eq!(authorized((), Some("a-b".into())).metadata().get("authorization").unwrap(), "Bearer a-b");
+        assert!(authorized((), None).metadata().is_empty());
+    }
+
     #[tokio::test]
     async fn burst_leaves_room_for_warnings() {
         let log = EngineLog::new(None);

@@ -4,7 +4,7 @@
 //! process holds a lock on `PROCESS.lock` while it runs. That file has its ID and its tool's.
 //! No file holds a prop or an output.
 
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -267,8 +267,9 @@ impl Records {
         let _turn = TEST.lock();
 
         let Some(dir) = &self.dir else { return false };
-        match File::open(lock_path(dir, record.part(3))) {
-            Ok(file) => !matches!(file.try_lock(), Err(TryLockError::WouldBlock)),
+        // On NFS, an exclusive lock needs a writable file. A failed test does not prove that the process has ended.
+        match File::options().append(true).open(lock_path(dir, record.part(3))) {
+            Ok(file) => file.try_lock().is_ok(),
             Err(error) => error.kind() == io::ErrorKind::NotFound,
         }
     }

@@ -22,7 +22,7 @@ pub fn verified_package(address: &str, root_module: &Path, data_dir: &Path) -> R
     let version = value("version").and_then(|version| version.as_str());
     let version = version.ok_or_else(|| format!("{LOCK_FILE} does not list {address}"))?;
 
-    let dir = data_dir.join("providers").join(address).join(version).join(Platform::current().to_string());
+    let dir = platform_dir(&data_dir.join("providers").join(address).join(version));
     let actual = PackageHash::of_folder(&dir).map_err(|error| error.to_string())?.to_string();
 
     // Like Terraform, accept any package if the lock file has no checksums.
@@ -33,9 +33,35 @@ pub fn verified_package(address: &str, root_module: &Path, data_dir: &Path) -> R
     Ok(dir)
 }
 
+/// Returns the package for this machine. `init` installs for the tool's architecture, which the machine may emulate.
+fn platform_dir(version_dir: &Path) -> PathBuf {
+    let platform = Platform::current().to_string();
+    let native = version_dir.join(&platform);
+    if native.exists() {
+        return native;
+    }
+
+    let os = platform.split('_').next();
+    let entries = std::fs::read_dir(version_dir).into_iter().flatten().flatten();
+    let emulated = entries.filter(|entry| entry.file_name().to_string_lossy().split('_').next() == os);
+    emulated.map(|entry| entry.path()).filter(|path| path.is_dir()).min().unwrap_or(native)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn finds_package_of_an_emulated_architecture() {
+        let root = tempfile::tempdir().unwrap();
+        let native = Platform::current().to_string();
+        let emulated = format!("{}_386", native.split('_').next().unwrap());
+
+        for (installed, expected) in [("aix_ppc64", &native), (&emulated, &emulated), (&native, &native)] {
+            std::fs::create_dir(root.path().join(installed)).unwrap();
+            assert_eq!(platform_dir(root.path()), root.path().join(expected));
+        }
+    }
 
     #[test]
     fn rejects_a_changed_package() {

@@ -12,6 +12,7 @@ use super::project::ProjectStates;
 use crate::hcl_generator::Requirement;
 use crate::program::Language;
 use crate::pulumi::project::PackageEntry;
+use crate::terraform::evaluation::{Evaluation, read_assignments};
 use crate::terraform::state::provider_type;
 use crate::work_dir::WorkDir;
 use crate::{Error, Host, Result, package};
@@ -106,8 +107,7 @@ pub(super) async fn select_for_terraform(
     } else if let Some(locked) = locked {
         locked
     } else {
-        let constraints = options.version.iter().map(String::as_str).chain(configuration.version_constraints(&name));
-        let constraint = Vec::from_iter(constraints).join(", ");
+        let constraint = version_constraint(options, states, &name)?;
         if constraint.is_empty() { vec![qualify(&source)] } else { vec![qualify(&source), constraint] }
     };
 
@@ -130,6 +130,23 @@ pub(super) async fn select_for_terraform(
         supports_identity: version >= IDENTITY_VERSION,
     };
     Ok(Selection { arguments, converter, source: qualify(&source), target: Target::Terraform(target) })
+}
+
+/// Combines the requested version with the project's constraints on the provider `name`.
+fn version_constraint(options: &ImportOptions, states: &ProjectStates<'_>, name: &str) -> Result<String> {
+    let ProjectStates { workspace, configuration, .. } = states;
+    let root_variable = |variable: &str| {
+        let assignments = read_assignments(workspace.dir, workspace.variable_files).ok()?;
+        let evaluation = Evaluation::new(configuration, workspace.dir, None, assignments, &[]);
+        evaluation.variables.get(variable)?.value.as_str().map(str::to_owned)
+    };
+
+    let declared = configuration.version_constraints(name, root_variable);
+    if declared.is_none() && options.version.is_none() {
+        let hint = format!("run `{} init` first, or pass --version", workspace.flavor.program());
+        return Err(Error::new(format!("cannot evaluate the project's version constraint for {name}")).hint(hint));
+    }
+    Ok(Vec::from_iter(options.version.iter().cloned().chain(declared.into_iter().flatten())).join(", "))
 }
 
 pub(super) async fn select_for_pulumi(

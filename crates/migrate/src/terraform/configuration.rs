@@ -272,16 +272,28 @@ impl Configuration {
         Some(ProviderRequirement { local_name: type_name.to_owned(), source, is_in_root: true })
     }
 
-    /// Returns the version constraints of all modules on the provider of this type.
-    pub(crate) fn version_constraints(&self, type_name: &str) -> Vec<&str> {
-        self.modules
-            .iter()
-            .filter_map(|(_, module)| {
-                let (name, _) = module.required_provider(type_name)?;
-                let entry = module.required_providers.as_ref()?.get(name)?;
-                entry.as_str().or(entry["version"].as_str())
-            })
-            .collect()
+    /// Returns the version constraints of all modules on the provider of this type, or `None` if one is unknown.
+    ///
+    /// `root_variable` supplies the constraint that an expression such as `var.aws_version` has in the root module.
+    pub(crate) fn version_constraints(
+        &self,
+        type_name: &str,
+        root_variable: impl Fn(&str) -> Option<String>,
+    ) -> Option<Vec<String>> {
+        let mut constraints = Vec::new();
+        for (path, module) in &self.modules {
+            let Some((name, _)) = module.required_provider(type_name) else { continue };
+            let entry = module.required_providers.as_ref()?.get(name)?;
+            let Some(text) = entry.as_str().or(entry["version"].as_str()) else { continue };
+
+            if text.contains("${") {
+                let variable = text.strip_prefix("${var.")?.strip_suffix('}').filter(|_| path.is_root())?;
+                constraints.push(root_variable(variable)?);
+            } else {
+                constraints.push(text.to_owned());
+            }
+        }
+        Some(constraints)
     }
 
     /// Returns the addresses of the root module's `resource` blocks.
@@ -459,6 +471,17 @@ mod tests {
 
     fn address(text: &str) -> Address {
         Address::parse(text).unwrap()
+    }
+
+    #[test]
+    fn version_constraint_may_be_an_expression() {
+        for (version, expected) in [("\"~> 1\"", Some("~> 1")), ("var.pin", Some("2.0")), ("local.pin", None)] {
+            let text = format!("terraform {{\n required_providers {{\n aws = {{ version = {version} }}\n}}\n}}\n");
+            let configuration = read(&[("a.tf", &text)], Flavor::Terraform).unwrap();
+
+            let constraints = configuration.version_constraints("aws", |name| (name == "pin").then(|| "2.0".into()));
+            assert_eq!(constraints.map(|found| found.concat()).as_deref(), expected, "{version}");
+        }
     }
 
     #[test]

@@ -68,11 +68,16 @@ impl TextKind {
     /// Returns `true` if `text` must stay out of the code. A URL or a document is free-form in any attribute.
     pub(crate) fn hides(self, text: &str) -> bool {
         let text = text.trim();
-        let is_document = text.contains('\n') || text.starts_with(['{', '[', '<']);
         let is_url = text.contains("://") || text.split_once('?').is_some_and(|(_, query)| query.contains('='));
 
-        !is_trivial(text) && (self == Self::FreeForm || is_document || is_url)
+        !is_trivial(text) && (self == Self::FreeForm || is_document(text) || is_url)
     }
+}
+
+/// Returns `true` for JSON, XML and text of several lines.
+pub(crate) fn is_document(text: &str) -> bool {
+    let text = text.trim();
+    text.contains('\n') || text.starts_with(['{', '[', '<'])
 }
 
 /// Returns `true` for a boolean or a few punctuation marks.

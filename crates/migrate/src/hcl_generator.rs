@@ -11,13 +11,15 @@ use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, Shape};
 use serde_json::Value as Json;
 
 use crate::address::Address;
-use crate::credentials::is_credential_name;
-use crate::free_form::{TextKind, is_trivial};
+use crate::credentials::{contains_credential, is_credential_name};
+use crate::document_references::with_references;
+use crate::free_form::{TextKind, is_document, is_trivial};
 use crate::hcl_writer::{Body, Expression, TemplatePart, explicit_dependencies, format_traversal, is_identifier};
 use crate::names::{IdentifierAllocator, path_suffix, snake_case};
 use crate::portability::{MAX_INLINE_JSON_LENGTH, parse_json_document};
 use crate::secret_copies::SecretCopies;
 use crate::terraform::configuration::Configuration;
+use crate::terraform::evaluation::Exposure;
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity::{inherit_marks, is_sensitive};
 use crate::terraform::state::ProviderAddress;
@@ -86,7 +88,7 @@ impl References for () {
     }
 }
 
-/// A sensitive input variable.
+/// An input variable for a value that stays out of the code.
 pub(crate) struct Variable {
     pub name: String,
     /// `None` if only the user knows the value.
@@ -95,6 +97,7 @@ pub(crate) struct Variable {
     /// that an earlier run generated.
     pub is_new: bool,
     ty: Type,
+    is_sensitive: bool,
     is_ephemeral: bool,
     origin: String,
 }
@@ -278,7 +281,9 @@ fn variable_block(variable: &Variable) -> Body {
     let mut body = Body::default();
     body.add_attribute("description", &Expression::string(&variable.origin));
     body.add_attribute("type", &type_constraint(&variable.ty));
-    body.add_attribute("sensitive", &Expression::code(true));
+    if variable.is_sensitive {
+        body.add_attribute("sensitive", &Expression::code(true));
+    }
     if variable.is_ephemeral {
         body.add_attribute("ephemeral", &Expression::code(true));
     }
@@ -534,6 +539,8 @@ impl<'a> BlockWriter<'a> {
     /// Replaces free-form text with variables, apart from its references. Returns `None` for any other value.
     fn hide_text(&mut self, value: &Value, shape: &Shape, path: &str) -> Option<Expression> {
         let hides = |value: &Value| value.as_str().is_some_and(|text| self.text_kind.hides(text));
+        let is_for_terraform = self.layout == StringLayout::Readable;
+        let is_document = |value: &Value| is_for_terraform && value.as_str().is_some_and(is_document);
 
         // A list of arguments is one variable, unless it has references.
         let is_list = matches!(shape, Shape::List(element) if **element == Shape::String);
@@ -543,10 +550,21 @@ impl<'a> BlockWriter<'a> {
                 let text = item.as_str().unwrap_or_default();
                 self.sources.find_exact(&path, item).is_some() || self.sources.find_embedded(&path, text).is_some()
             });
-            return (!has_reference).then(|| Expression::call("nonsensitive", [self.add_variable(value, path)]));
+            if has_reference {
+                return None;
+            }
+            if value.children().all(is_document) {
+                return Some(self.add_document_variable(value, path));
+            }
+            return Some(Expression::call("nonsensitive", [self.add_variable(value, path)]));
         }
 
         let text = value.as_str().filter(|_| hides(value))?;
+        if is_document(value) {
+            let variable = self.add_document_variable(value, path);
+            return Some(with_references(variable, text, &self.embedded_references(text, path)));
+        }
+
         let mut parts = self.template_parts(text, path);
         if parts.len() == 1 {
             return Some(Expression::call("nonsensitive", [self.add_variable(value, path)]));
@@ -608,17 +626,47 @@ impl<'a> BlockWriter<'a> {
     }
 
     /// Splits a string at the generated values in it, which become references.
-    fn template_parts<'t>(&mut self, mut text: &'t str, path: &str) -> Vec<TemplatePart<'t>> {
+    fn template_parts<'t>(&mut self, text: &'t str, path: &str) -> Vec<TemplatePart<'t>> {
         let mut parts = Vec::new();
-        while let Some((range, index, reference)) = self.sources.find_embedded(path, text) {
-            parts.push(TemplatePart::Text(&text[..range.start]));
-            parts.push(TemplatePart::Code(reference.to_owned()));
-            self.referenced.push((path.to_owned(), index));
-            text = &text[range.end..];
+        let mut start = 0;
+        for (range, reference) in self.embedded_references(text, path) {
+            parts.push(TemplatePart::Text(&text[start..range.start]));
+            parts.push(TemplatePart::Code(reference));
+            start = range.end;
         }
 
-        parts.push(TemplatePart::Text(text));
+        parts.push(TemplatePart::Text(&text[start..]));
         parts
+    }
+
+    /// Returns the position of each generated value in `text`, with the code that refers to it.
+    fn embedded_references(&mut self, text: &str, path: &str) -> Vec<(Range<usize>, String)> {
+        let mut references = Vec::new();
+        let mut start = 0;
+        while let Some((range, index, reference)) = self.sources.find_embedded(path, &text[start..]) {
+            references.push((start + range.start..start + range.end, reference.to_owned()));
+            self.referenced.push((path.to_owned(), index));
+            start += range.end;
+        }
+        references
+    }
+
+    /// Declares a variable for documents. Plans print them, so only a secret is a reason to hide them from policies.
+    fn add_document_variable(&mut self, value: &Value, path: &str) -> Expression {
+        let content = json::to_json(value, &value.ty()).unwrap_or_default();
+        let has_secret = value.children().any(is_sensitive)
+            || contains_credential(&content)
+            || self.secrets.is_in_json(&content, Exposure::Private);
+
+        let variable = self.add_variable(value, path);
+        if has_secret {
+            return Expression::call("nonsensitive", [variable]);
+        }
+
+        if let Some(declared) = self.variables.last_mut() {
+            declared.is_sensitive = false;
+        }
+        variable
     }
 
     fn add_variable(&mut self, value: &Value, path: &str) -> Expression {
@@ -639,6 +687,7 @@ impl<'a> BlockWriter<'a> {
             name: name.clone(),
             value: (!is_missing).then(|| json::to_json(value, &ty).unwrap_or_default()),
             is_new: self.is_new,
+            is_sensitive: true,
             is_ephemeral: self.is_write_only,
             origin: format!("{qualifier}`{path}`{label} of {}", self.owner),
             ty,

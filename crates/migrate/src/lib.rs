@@ -20,6 +20,7 @@ mod address;
 mod command;
 mod console;
 mod credentials;
+mod document_references;
 mod free_form;
 mod hcl_generator;
 mod hcl_writer;

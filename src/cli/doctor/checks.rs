@@ -13,6 +13,10 @@ use super::{CheckResult, CheckStatus, dev_builds, plugins, project};
 use crate::cli::dev::checkout::Checkout;
 use crate::cli::hosts::{SystemEnv, Tool, check_writable};
 
+/// The newest release lines that have been tested, as the manual lists them.
+const NEWEST_TESTED: [(&str, [u64; 2]); 4] =
+    [("Deno", [2, 9]), ("Terraform", [1, 15]), ("OpenTofu", [1, 13]), ("Pulumi", [3, 281])];
+
 /// Runs all checks in dependency order.
 pub(super) async fn run_all(system: &SystemEnv) -> Vec<CheckResult> {
     let deno = Deno::from(deno_search(system)).locate().await;
@@ -45,7 +49,7 @@ async fn check_deno(system: &SystemEnv, deno: &Result<PathBuf, FindError>) -> Ch
     let subject = "Deno";
     match deno {
         Ok(program) => match query_version(program).await {
-            Ok(version) => CheckResult::new(CheckStatus::Passed, subject, format!("{version}, {}", program.display())),
+            Ok(version) => supported_version(subject, [version.major, version.minor, version.patch], program),
             Err(error) => CheckResult::new(CheckStatus::Failed, subject, error.to_string()).with_hint(error.advice()),
         },
         // Deno is downloaded on demand if there is a cache folder.
@@ -67,6 +71,18 @@ async fn check_deno(system: &SystemEnv, deno: &Result<PathBuf, FindError>) -> Ch
             InstallError::NoFolder
         )),
         Err(error) => CheckResult::new(CheckStatus::Failed, subject, error.to_string()).with_hint(error.advice()),
+    }
+}
+
+/// Reports a version that is not too old.
+fn supported_version(subject: &'static str, [major, minor, patch]: [u64; 3], program: &Path) -> CheckResult {
+    let found = format!("{major}.{minor}.{patch}, {}", program.display());
+
+    match NEWEST_TESTED.iter().find(|(name, tested)| *name == subject && [major, minor] > *tested) {
+        Some((_, [major, minor])) => CheckResult::new(CheckStatus::Limited, subject, found).with_hint(format!(
+            "This is newer than {subject} {major}.{minor}, the newest tested version. If a command fails, upgrade denobridge."
+        )),
+        None => CheckResult::new(CheckStatus::Passed, subject, found),
     }
 }
 
@@ -112,7 +128,7 @@ fn check_host(system: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
         Ok(Some(version @ [major, minor, patch])) => {
             let finding = |verdict| CheckResult::new(verdict, subject, format!("{major}.{minor}.{patch}, {path}"));
             if version >= minimum_version {
-                finding(CheckStatus::Passed)
+                supported_version(subject, version.map(u64::from), &executable)
             } else if tool == Tool::Pulumi {
                 finding(CheckStatus::Limited).with_hint("denobridge is tested with Pulumi 3.200 and later.")
             } else {
@@ -212,6 +228,20 @@ mod tests {
         fake.install_plugin(Tool::OpenTofu, VERSION, "denobridge");
         fake.install_plugin(Tool::Pulumi, VERSION, "denobridge");
         insta::assert_snapshot!(fake.report().await);
+    }
+
+    #[test]
+    fn notes_versions_newer_than_the_manual_lists() {
+        let manual = include_str!("../../../docs/guides/install.md");
+
+        for (subject, [major, minor]) in NEWEST_TESTED {
+            let row = manual.lines().rfind(|line| line.starts_with(&format!("| {subject} |"))).unwrap();
+            assert!(row.split('|').nth(4).unwrap().starts_with(&format!(" {major}.{minor}.")), "{row}");
+
+            let status = |version| supported_version(subject, version, Path::new("tool")).verdict;
+            assert_eq!(status([major, minor, 99]), CheckStatus::Passed);
+            assert_eq!(status([major, minor + 1, 0]), CheckStatus::Limited);
+        }
     }
 
     #[tokio::test]

@@ -56,7 +56,8 @@ impl ChildLog {
         self.stderr.clear();
     }
 
-    pub(super) fn log_stderr(&self, line: &[u8]) {
+    /// Logs a line of stderr, or a stray line of stdout.
+    pub(super) fn log_output(&self, line: &[u8]) {
         let text = String::from_utf8_lossy(line);
 
         // Deno prints the URL of a remote script, which may contain credentials.

@@ -206,7 +206,7 @@ impl fmt::Display for Exit {
 }
 
 fn format_stderr(lines: &[String]) -> String {
-    if lines.is_empty() { String::new() } else { format!(". Recent stderr output:\n  {}", lines.join("\n  ")) }
+    if lines.is_empty() { String::new() } else { format!(". Recent output:\n  {}", lines.join("\n  ")) }
 }
 
 fn restart_suffix(restarts: u32) -> String {

@@ -10,6 +10,11 @@ use crate::redaction::KnownSecrets;
 /// JSON-RPC's code for an unknown method.
 pub(super) const METHOD_NOT_FOUND: i64 = -32601;
 
+const VERSION_FIELD: &[u8] = br#""jsonrpc""#;
+
+/// The other fields of a JSON-RPC message.
+const MESSAGE_FIELDS: [&str; 5] = ["id", "method", "params", "result", "error"];
+
 /// How much of a line is shown in an error, in characters.
 const MAX_EXCERPT_CHARS: usize = 200;
 
@@ -25,8 +30,8 @@ pub(super) enum IncomingMessage {
     Log(LogMessage),
     /// An unknown request or notification, which is ignored.
     Unknown { method: String },
-    /// A blank line.
-    Blank,
+    /// Output that is not meant as a message, such as a blank line or a library's log.
+    Stray,
     /// A description of the invalid output.
     Invalid(String),
 }
@@ -77,14 +82,45 @@ fn deserialize_present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Res
 
 pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
     let line = line.trim_ascii();
-    let invalid = |reason: &str| IncomingMessage::Invalid(format!("{reason}: {}", excerpt(line, known)));
+    if !line.starts_with(b"{") && !line.starts_with(b"[{") {
+        return IncomingMessage::Stray;
+    }
 
-    // A message is a JSON object, so the first byte distinguishes it from stray output on stdout.
-    match line.first() {
-        None => return IncomingMessage::Blank,
-        Some(b'[') => return invalid("JSON-RPC batches are not supported"),
-        Some(b'{') => {}
-        Some(_) => return unexpected_output(line, known),
+    let message = parse_message(line, known);
+    if find_version(line).is_some() {
+        return message;
+    }
+
+    // A hand-written client may omit `jsonrpc`, but a logger can print fields such as `id`, `method` and `error` too.
+    let fields: serde_json::Map<_, _> = serde_json::from_slice(line).unwrap_or_default();
+    let has_other_fields = fields.keys().any(|name| !MESSAGE_FIELDS.contains(&name.as_str()));
+    let is_usable = matches!(
+        message,
+        IncomingMessage::Response { result: Ok(Json::Object(_) | Json::Null) | Err(_), .. } | IncomingMessage::Log(_)
+    );
+    if is_usable && !has_other_fields { message } else { IncomingMessage::Stray }
+}
+
+fn find_version(line: &[u8]) -> Option<usize> {
+    line.windows(VERSION_FIELD.len()).position(|window| window == VERSION_FIELD)
+}
+
+/// Splits a line in which a response follows other output without a line break.
+pub(super) fn split_stray_prefix<'a>(
+    line: &'a [u8],
+    known: &KnownSecrets,
+) -> Option<(&'a [u8], u64, Result<Json, RpcError>)> {
+    let start = find_version(line)?.checked_sub(1)?;
+    let (prefix, message) = line.split_at(start);
+
+    let IncomingMessage::Response { id, result } = parse_message(message, known) else { return None };
+    Some((prefix, id, result))
+}
+
+fn parse_message(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
+    let invalid = |reason: &str| IncomingMessage::Invalid(format!("{reason}: {}", excerpt(line, known)));
+    if line.starts_with(b"[") {
+        return invalid("JSON-RPC batches are not supported");
     }
 
     let message: RawMessage = match serde_json::from_slice(line) {
@@ -104,8 +140,6 @@ pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
         (None, Some(error)) => Err(error),
         (Some(result), None) => Ok(result),
         (Some(_), Some(_)) => return invalid("response contains both `result` and `error`"),
-        // A logger may print JSON.
-        (None, None) if message.id.is_null() => return unexpected_output(line, known),
         (None, None) => return invalid("expected a response or notification, found"),
     };
 
@@ -117,10 +151,6 @@ pub(super) fn parse(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
         }
         (None, _) => invalid("response has an invalid request ID"),
     }
-}
-
-fn unexpected_output(line: &[u8], known: &KnownSecrets) -> IncomingMessage {
-    IncomingMessage::Invalid(format!("unexpected output on stdout (use stderr for logging): {}", excerpt(line, known)))
 }
 
 fn parse_call(method: String, params: Json, known: &KnownSecrets) -> IncomingMessage {
@@ -150,7 +180,7 @@ mod tests {
     #[test]
     fn classifies_stdout_lines() {
         let response = |id, result| IncomingMessage::Response { id, result: Ok(result) };
-        assert_eq!(parse(b" \r"), IncomingMessage::Blank);
+        assert_eq!(parse(b" \r"), IncomingMessage::Stray);
         assert_eq!(parse(br#"{"jsonrpc":"2.0","id":3,"result":null,"more":1}"#), response(3, Json::Null));
         assert_eq!(parse(b"{\"id\":4,\"result\":{\"status\":\"pass\"}}\r"), response(4, json!({"status": "pass"})));
         let error = RpcError { code: METHOD_NOT_FOUND, message: "no such method".into(), data: json!({}) };
@@ -158,18 +188,48 @@ mod tests {
         assert_eq!(parse(line), IncomingMessage::Response { id: 5, result: Err(error) });
         let line = br#"{"method":"log","params":{"level":"info","message":"x"}}"#;
         assert_eq!(parse(line), IncomingMessage::Log(LogMessage { level: "info".into(), message: "x".into() }));
-        assert_eq!(parse(br#"{"method":"log","params":[]}"#), IncomingMessage::Unknown { method: "log".into() });
-        assert_eq!(parse(br#"{"id":1,"method":"ask"}"#), IncomingMessage::Unknown { method: "ask".into() });
+        assert_eq!(
+            parse(br#"{"jsonrpc":"2.0","method":"log","params":[]}"#),
+            IncomingMessage::Unknown { method: "log".into() }
+        );
+        assert_eq!(
+            parse(br#"{"jsonrpc":"2.0","id":1,"method":"ask"}"#),
+            IncomingMessage::Unknown { method: "ask".into() }
+        );
+    }
+
+    #[test]
+    fn log_lines_are_not_messages() {
+        for line in [
+            "ready",
+            "[INFO] ready",
+            "[{}]",
+            "{ a: 1 }",
+            "{}",
+            r#"got {"jsonrpc""#,
+            r#"{"id":"a","error":"b"}"#,
+            r#"{"id":2,"result":"ok"}"#,
+            r#"{"id":2,"result":{},"level":"info"}"#,
+            r#"{"method":"GET"}"#,
+        ] {
+            assert_eq!(parse(line.as_bytes()), IncomingMessage::Stray, "{line}");
+        }
+    }
+
+    #[test]
+    fn finds_response_after_partial_line() {
+        let split = |line: &'static str| split_stray_prefix(line.as_bytes(), &KnownSecrets::default());
+
+        assert_eq!(split(r#"wait...{"jsonrpc":"2.0","id":1,"result":2}"#), Some((&b"wait..."[..], 1, Ok(json!(2)))));
+        assert_eq!(split(r#"got {"jsonrpc":"2.0","id":1,"method":"shutdown"}"#), None);
     }
 
     #[test]
     fn describes_invalid_messages() {
         let deep = "[".repeat(1000);
         let messages: Vec<String> = [
-            "Policy daemon 1.2 ready \u{1b}[1m",
             "[{\"id\":1,\"result\":{}}]",
             "{\"id\":1",
-            "{}",
             "{\"id\":1}",
             "{\"id\":-1,\"result\":{}}",
             "{\"id\":\"1\",\"result\":{}}",
@@ -180,7 +240,7 @@ mod tests {
             "{\"method\":1}",
             &format!("{{\"id\":1,\"result\":{deep}"),
         ]
-        .map(|line| match parse(line.as_bytes()) {
+        .map(|line| match parse(line.replacen('{', r#"{"jsonrpc":"2.0","#, 1).as_bytes()) {
             IncomingMessage::Invalid(what) => what,
             other => panic!("{line}: {other:?}"),
         })

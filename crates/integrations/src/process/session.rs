@@ -1,4 +1,4 @@
-//! The strict JSON-RPC protocol of integrations: one message per line, and any other line fails all pending calls.
+//! The JSON-RPC protocol of integrations: one message per line. An invalid message fails all pending calls.
 
 use std::process::ExitStatus;
 use std::sync::{Arc, OnceLock};
@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::child_log::{ChildLog, MAX_STDERR_LINE_BYTES};
 use super::failure::Exit;
-use super::incoming::{IncomingMessage, RpcError, excerpt, parse};
+use super::incoming::{IncomingMessage, RpcError, excerpt, parse, split_stray_prefix};
 use super::limits::Limits;
 use crate::protocol::{Shutdown, ShutdownReason};
 
@@ -65,7 +65,7 @@ impl Session {
             stderr.feed(bytes, |segment| {
                 // Skip the remainder of an overlong line: it could begin in the middle of a secret and evade redaction.
                 if !is_remainder {
-                    inner.log.log_stderr(segment.bytes());
+                    inner.log.log_output(segment.bytes());
                 }
                 is_remainder = matches!(segment, Segment::Cut(_));
             });
@@ -196,9 +196,18 @@ impl SessionInner {
             IncomingMessage::Unknown { method } => {
                 self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
             }
-            IncomingMessage::Blank => {}
+            IncomingMessage::Stray => self.handle_stray_line(segment.bytes()),
             IncomingMessage::Invalid(violation) => self.record_violation(&violation),
         }
+    }
+
+    fn handle_stray_line(&self, line: &[u8]) {
+        let Some((output, id, result)) = split_stray_prefix(line, self.log.known_secrets()) else {
+            return self.log.log_output(line);
+        };
+
+        self.log.log_output(output);
+        self.handle_response(id, result);
     }
 
     fn handle_response(&self, id: u64, response: Result<Json, RpcError>) {

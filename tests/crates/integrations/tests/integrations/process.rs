@@ -78,7 +78,7 @@ async fn startup_failure_disables_and_reports_once() {
         silent,
         FakeIntegration::new(json!({"initialize": {"stderr": "no licence\nin /etc", "die": 3}})),
         FakeIntegration::new(json!({"initialize": {"error": {"code": -32000, "message": "no licence"}}})),
-        FakeIntegration::new(json!({"initialize": {"line": "Policy daemon 1.2 ready"}})),
+        FakeIntegration::new(json!({"initialize": {"line": r#"{"jsonrpc":"2.0","ready":true}"#}})),
     ] {
         let client = fake.client();
         let failure = client.wants(Hook::PrePlan, None, None).await.unwrap_err();
@@ -193,20 +193,15 @@ async fn discards_late_response() {
     assert_eq!(cancel, json!({"jsonrpc": "2.0", "method": "cancel", "params": {"id": 2}}));
 }
 
-/// Stray output before the `initialize` response is reported whether it precedes or follows the request.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn reports_stray_output_before_initialize() {
-    let responses = format!("echo ready; read a; echo '{INITIALIZE_RESPONSE}'; exec cat > /dev/null");
-    for script in
-        ["echo ready; exec cat > /dev/null", "read a; echo ready; exec cat > /dev/null", "echo ready", &responses]
-    {
-        for round in 0..10 {
-            let mut fake = FakeIntegration::new(json!({})).with_timeout(300);
-            fake.integration.program = Program::Command(["sh", "-c", script].map(str::to_owned).into());
-            let failure = fake.client().start().await.unwrap_err().to_string();
-            assert!(failure.ends_with("(use stderr for logging): ready"), "{script} ({round}): {failure}");
-        }
-    }
+#[tokio::test]
+async fn logs_stray_output() {
+    let script =
+        format!("echo ready; read a; echo '[INFO] starting'; echo '{INITIALIZE_RESPONSE}'; exec cat > /dev/null");
+    let mut fake = FakeIntegration::new(json!({}));
+    fake.integration.program = Program::Command(["sh", "-c", &script].map(str::to_owned).into());
+
+    fake.client().start().await.unwrap();
+    assert!(fake.log.contains("ready") && fake.log.contains("[INFO] starting"));
 }
 
 #[tokio::test]
@@ -325,9 +320,8 @@ async fn restart_respects_call_timeout() {
 async fn invalid_response_fails_only_current_call() {
     let mut messages = Vec::new();
     for step in [
-        json!({"line": "[{\"id\":$id,\"result\":{\"status\":\"pass\"}}]"}),
-        json!({"line": "{\"id\":$id,"}),
-        json!({"line": "checking…"}),
+        json!({"line": r#"[{"jsonrpc":"2.0","id":$id,"result":{"status":"pass"}}]"#}),
+        json!({"line": r#"{"jsonrpc":"2.0","id":$id,"#}),
         json!({"id": 4711}),
         json!({"id": "x"}),
         json!({"result": {"status": "maybe"}}),
@@ -365,7 +359,7 @@ async fn restarts_after_oversized_line() {
 
 #[tokio::test]
 async fn stdout_flood_kills_integration() {
-    let flood = json!({"stream": "stdout", "line": "noise", "times": 1_000_000});
+    let flood = json!({"stream": "stdout", "line": r#"{"jsonrpc":"2.0"}"#, "times": 1_000_000});
     let fake = FakeIntegration::new(json!({"pre_plan_resource": [{"flood": flood}, {}]}));
     let client = fake.client();
     assert!(matches!(call_pre_plan(&client).await, Err(Failure::Protocol { .. })));
@@ -378,6 +372,7 @@ async fn stdout_flood_kills_integration() {
 async fn rate_limits_log_flood() {
     for (stream, line) in [
         ("stderr", "noise".to_owned()),
+        ("stdout", "noise".to_owned()),
         ("stdout", json!({"method": "log", "params": {"level": "info", "message": "noise"}}).to_string()),
     ] {
         let flood = json!({"stream": stream, "line": line, "times": 50_000});

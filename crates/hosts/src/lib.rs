@@ -19,3 +19,4 @@ pub mod terraform_plan;
 pub mod terraform_state;
 pub mod terraform_syntax;
 pub mod tool;
+pub mod unknown_syntax;

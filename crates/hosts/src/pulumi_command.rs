@@ -3,40 +3,30 @@
 use std::path::PathBuf;
 
 use crate::go_flags;
+use crate::unknown_syntax::UnknownSyntax;
 
-/// The long flags whose value may be the next argument. The value of an unknown flag counts as an operand.
-const VALUE_FLAGS: [&str; 30] = [
-    "client",
-    "color",
-    "config",
-    "config-file",
-    "cwd",
-    "event-log",
-    "exclude",
-    "exec-agent",
-    "exec-kind",
-    "import-file",
-    "language",
-    "memprofilerate",
-    "message",
-    "otel-traces",
-    "output",
-    "override-env",
-    "parallel",
-    "plan",
-    "policy-pack",
-    "policy-pack-config",
-    "profiling",
-    "replace",
-    "save-plan",
-    "secrets-provider",
-    "stack",
-    "target",
-    "target-replace",
-    "tracing",
-    "tracing-header",
-    "verbose",
-];
+/// The commands of Pulumi 3.200 to 3.284, apart from those of [`Subcommand`].
+const OTHER_COMMANDS: &str = "__complete about agent ai api cancel completion config console convert convert-trace create \
+    delivery deployment do env events gen-completion gen-markdown generate-cli-spec help import insights install login \
+    logout logs neo new notifications org package plugin policy project replay-events schema setup skill stack state \
+    template version view-trace whoami";
+
+/// The global and deployment flags whose value may be the next argument. The value of an unknown flag counts as an operand.
+const VALUE_FLAGS: &str = "client coherence-window color config config-file cwd event-log exclude exec-agent exec-kind \
+    import-file language memprofilerate message otel-metrics otel-traces output override-env parallel plan policy-pack \
+    policy-pack-config profiling remote-agent-pool-id remote-env remote-env-secret remote-executor-image \
+    remote-executor-image-password remote-executor-image-username remote-git-auth-access-token remote-git-auth-password \
+    remote-git-auth-ssh-private-key remote-git-auth-ssh-private-key-path remote-git-auth-username remote-git-branch \
+    remote-git-commit remote-git-repo-dir remote-pre-run-command replace save-plan secrets-provider stack target \
+    target-replace tracing tracing-header verbose";
+
+/// The other flags of `up`, `preview` and `destroy`.
+const DEPLOYMENT_SWITCHES: &str = "attach-debugger config-path continue-on-error copilot debug diff exclude-dependents \
+    exclude-protected expect-no-changes help ignore-protect json neo neo-task-on-failure preview-only refresh remote \
+    remote-inherit-settings remote-skip-install-dependencies remove run-program show-config show-full-output \
+    show-policy-exceptions show-policy-remediations show-reads show-replacement-steps show-sames show-secrets \
+    skip-config-validation skip-plugin-pre-install skip-preview strict suppress-outputs suppress-permalink \
+    suppress-progress suppress-stream-logs target-dependents urns yes";
 
 /// The flags without a value that may precede the subcommand.
 const GLOBAL_SWITCHES: [&str; 6] =
@@ -98,21 +88,28 @@ pub struct CommandLine {
     pub is_ambiguous: bool,
     /// The long names of the flags, with their values.
     flags: Vec<(String, Option<String>)>,
+    /// The number of flags before the first operand.
+    global_flag_count: usize,
     variable: fn(&str) -> Option<String>,
 }
 
 impl CommandLine {
     /// Parses a command line, reading its environment through `variable`.
     pub fn parse(arguments: &[String], variable: fn(&str) -> Option<String>) -> Self {
-        let mut line = Self { operands: Vec::new(), is_ambiguous: false, flags: Vec::new(), variable };
+        let mut line =
+            Self { operands: Vec::new(), is_ambiguous: false, flags: Vec::new(), global_flag_count: 0, variable };
         let mut words = arguments.iter().cloned();
         while let Some(word) = words.next() {
+            if line.operands.is_empty() {
+                line.global_flag_count = line.flags.len();
+            }
+
             if word == "--" {
                 line.operands.extend(words.by_ref());
             } else if let Some(flag) = word.strip_prefix("--") {
                 let (name, value) = match flag.split_once('=') {
                     Some((name, value)) => (name, Some(value.to_owned())),
-                    None if VALUE_FLAGS.contains(&flag) => (flag, words.next()),
+                    None if is_listed(VALUE_FLAGS, flag) => (flag, words.next()),
                     None => (flag, None),
                 };
                 line.flags.push((name.to_owned(), value));
@@ -147,7 +144,7 @@ impl CommandLine {
             let value = match rest.strip_prefix('=') {
                 Some(value) => Some(value.to_owned()),
                 // A switch takes no value, so the remaining letters are further flags.
-                None if !VALUE_FLAGS.contains(&name.as_str()) => None,
+                None if !is_listed(VALUE_FLAGS, &name) => None,
                 None if rest.is_empty() => words.next(),
                 None => Some(rest.to_owned()),
             };
@@ -158,6 +155,27 @@ impl CommandLine {
             if has_value {
                 return;
             }
+        }
+    }
+
+    /// Describes the part of the command line that leaves its effect in doubt, if there is one.
+    pub fn unknown_syntax(&self) -> Option<UnknownSyntax> {
+        let command = self.operands.first()?;
+        if self.flags.iter().any(|(name, value)| name == "help" && value.is_some()) {
+            return Some(UnknownSyntax::HelpValue("--help".to_owned()));
+        }
+
+        let (global_flags, own_flags) = self.flags.split_at(self.global_flag_count);
+        if let Some(flag) = find_unknown_flag(global_flags) {
+            return Some(UnknownSyntax::GlobalFlag(flag));
+        }
+
+        match Subcommand::from_name(command) {
+            Some(Subcommand::Up | Subcommand::Destroy) => {
+                find_unknown_flag(own_flags).map(UnknownSyntax::DeploymentFlag)
+            }
+            None if !is_listed(OTHER_COMMANDS, command) => Some(UnknownSyntax::Command(command.clone())),
+            _ => None,
         }
     }
 
@@ -229,6 +247,17 @@ impl CommandLine {
     }
 }
 
+fn is_listed(list: &str, name: &str) -> bool {
+    list.split(' ').any(|listed| listed == name)
+}
+
+fn find_unknown_flag(flags: &[(String, Option<String>)]) -> Option<String> {
+    let is_known = |name: &str| {
+        is_listed(VALUE_FLAGS, name) || is_listed(DEPLOYMENT_SWITCHES, name) || GLOBAL_SWITCHES.contains(&name)
+    };
+    flags.iter().find(|(name, _)| !is_known(name)).map(|(name, _)| format!("--{name}"))
+}
+
 /// Returns the name of the environment variable that sets `flag`.
 pub fn option_env_var(flag: &str) -> String {
     format!("PULUMI_OPTION_{}", flag.to_uppercase().replace('-', "_"))
@@ -254,6 +283,24 @@ mod tests {
     fn variable_holds_list_of_values() {
         let line = CommandLine::parse(&["up".into(), "-ytd".into()], |_| Some(r#"a,"b,c""#.into()));
         assert_eq!(line.values("target"), ["a", "b,c", "d"]);
+    }
+
+    #[test]
+    fn reports_unknown_syntax() {
+        for (line, expected) in [
+            ("deploy", Some(UnknownSyntax::Command("deploy".into()))),
+            ("--profile=a whoami", Some(UnknownSyntax::GlobalFlag("--profile".into()))),
+            ("--version=false up", Some(UnknownSyntax::GlobalFlag("--version".into()))),
+            ("up --help=false", Some(UnknownSyntax::HelpValue("--help".into()))),
+            ("dn --future --help", Some(UnknownSyntax::DeploymentFlag("--future".into()))),
+            ("--otel-metrics file://a -s dev up -yr --coherence-window w", None),
+            ("preview --future", None),
+            ("stack export --version 3", None),
+            ("--version", None),
+        ] {
+            let parsed = CommandLine::parse(&shlex::split(line).unwrap(), |_| None);
+            assert_eq!(parsed.unknown_syntax(), expected, "{line}");
+        }
     }
 
     #[test]

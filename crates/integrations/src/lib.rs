@@ -29,6 +29,7 @@ mod report;
 pub mod review;
 pub mod run_state;
 mod saved_plan;
+mod startup_probe;
 mod state_file;
 pub mod supervisor;
 mod unit;

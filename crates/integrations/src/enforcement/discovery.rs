@@ -89,7 +89,7 @@ fn chdir_arg(words: &[String]) -> Option<String> {
     let (program, arguments) = words.split_first()?;
 
     match Tool::from_program(program.as_ref())? {
-        Tool::Terraform | Tool::OpenTofu => terraform_command::chdir(arguments).map(str::to_owned),
+        Tool::Terraform | Tool::OpenTofu => terraform_command::chdir(arguments),
         Tool::Pulumi => pulumi_command::CommandLine::parse(arguments, original_env_var).option("cwd"),
     }
 }

@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use denobridge_core::hinted::HintLine;
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::{Diagnostic, Severity};
 use thiserror::Error;
 
@@ -91,6 +91,13 @@ enum RunError {
                          pass `--allow-unchecked` to `denobridge run`")
     )]
     Unchecked(String),
+    #[error(
+        "refusing to run the command, because integrations with fail_mode \"hard\" could miss its changes: {}\n\
+         {}. To run the command without a check, pass `--allow-unchecked` to `denobridge run`",
+        .0.message,
+        HintLine(.0.hint.as_deref().unwrap_or_default())
+    )]
+    NotUnderstood(Hinted),
     #[error(
         "integrations did not check the command, because {0}\n{hint}",
         hint = HintLine(

@@ -8,6 +8,7 @@ use std::process::Command;
 
 use denobridge_core::hinted::Hinted;
 use denobridge_hosts::tool::Tool;
+use denobridge_hosts::unknown_syntax::UnknownSyntax;
 use serde::{Deserialize, Serialize};
 
 use super::child::{self, SignalListener, Termination};
@@ -230,6 +231,15 @@ impl CommandRunner<'_> {
     pub(super) async fn reject_unchecked(&mut self, reason: &str) -> Result<Termination, EarlyExit> {
         self.allow_unchecked(reason)?;
         self.pass_through().await
+    }
+
+    /// Like [`Self::reject_unchecked`], for a command line that denobridge does not understand.
+    pub(super) async fn reject_unknown(&mut self, syntax: &UnknownSyntax) -> Result<Termination, EarlyExit> {
+        let explanation = syntax.explain();
+        if !self.policy.allows_unchecked {
+            return Err(RunError::NotUnderstood(explanation).into());
+        }
+        self.reject_unchecked(&explanation.message).await
     }
 
     /// Warns that the command cannot be checked, or fails without `--allow-unchecked`.

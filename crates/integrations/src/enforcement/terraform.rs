@@ -4,40 +4,20 @@ use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_hosts::terraform_backend::{Backend, data_dir};
-use denobridge_hosts::terraform_command::{CommandLine, Flag};
+use denobridge_hosts::terraform_command::{CommandLine, Flag, FlagRole};
+use denobridge_hosts::unknown_syntax::UnknownSyntax;
 use serde_json::Value as Json;
 
 use super::child::Termination;
 use super::pipe::Pipe;
 use super::runner::{CommandRunner, EarlyExit, Session};
-use super::wrapper_flags::{FlagProbe, ensure_same_flags};
+use super::wrapper_flags::ensure_same_flags;
 use super::{EXIT_HAS_CHANGES, RunError, approval, print_line, shim};
 use crate::saved_plan::{CLI_CONFIG_VARIABLE, Invocation, mute_step_outputs};
+use crate::startup_probe::StartupProbe;
 use crate::supervisor::{CheckResult, CheckSubject};
-
-/// The flags of `apply` that `plan` rejects.
-const APPLY_FLAGS: [&str; 5] = ["auto-approve", "backup", "json-into", "state-out", "suppress-forget-errors"];
-
-/// The flags that are passed to both `plan` and `apply`. Unlisted flags only affect planning.
-const SHARED_FLAGS: [&str; 13] = [
-    "compact-warnings",
-    "concise",
-    "consolidate-errors",
-    "consolidate-warnings",
-    "deprecation",
-    "input",
-    "json",
-    "lock",
-    "lock-timeout",
-    "no-color",
-    "parallelism",
-    "show-sensitive",
-    "state",
-];
-
-/// The flags of `plan` that `apply` rejects.
-const PLAN_FLAGS: [&str; 3] = ["detailed-exitcode", "generate-config-out", "out"];
 
 /// The name of the plan file in a session's folder.
 const PRIVATE_PLAN: &str = "tfplan";
@@ -49,6 +29,11 @@ pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, E
     let Some(line) = CommandLine::parse(&runner.arguments(), shim::original_env_var) else {
         return runner.pass_through().await;
     };
+    if runner.policy.enforces
+        && let Some(syntax) = line.unknown_syntax().or_else(|| unknown_split_flag(&line))
+    {
+        return runner.reject_unknown(&syntax).await;
+    }
     let has_plan = line.operand.as_ref().is_some_and(|file| !file.is_empty());
 
     match line.subcommand.clone().as_str() {
@@ -71,6 +56,18 @@ pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, E
         "test" => runner.reject_unchecked("`test` applies plans that it does not save").await,
         _ => runner.pass_through().await,
     }
+}
+
+/// Returns the first unknown flag of an apply without a plan file. It could belong to either half of that command.
+fn unknown_split_flag(line: &CommandLine) -> Option<UnknownSyntax> {
+    // An operand that is no file may be the value of the unknown flag.
+    let has_plan_file = line.operand.as_ref().is_some_and(|file| root_module(line).join(file).is_file());
+    if has_plan_file || !matches!(line.subcommand.as_str(), "apply" | "destroy") {
+        return None;
+    }
+
+    let flag = line.flags.iter().find(|flag| flag.role().is_none())?;
+    Some(UnknownSyntax::DeploymentFlag(format!("-{}", flag.name)))
 }
 
 /// Returns `true` if `-out` names a regular or new file. A plan cannot be read back from `-out=/dev/null`.
@@ -206,7 +203,7 @@ async fn apply_saved_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> 
 
     // Another job can replace the file at any time, so check and apply one private copy.
     let original = line.operand.clone().filter(|_| runner.policy.enforces);
-    let mut command = if original.is_some() {
+    let command = if original.is_some() {
         let copy = session.dir.path().join(PRIVATE_PLAN);
         plan_copy_command(runner, &session, line, &copy).await?
     } else {
@@ -216,19 +213,39 @@ async fn apply_saved_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> 
     let subject = CheckSubject::PlanFile(Invocation::from(&command).with_original_plan(original));
     let decision = runner.enforce_plan(&mut session, &subject).await?;
 
-    use_wrappers(&mut command, &decision);
-    Ok(runner.run_final_step(command, runner.pipe).await?)
+    run_apply(runner, &session, command, &decision, runner.pipe).await
 }
 
-/// Makes an apply use the wrappers that the check of its plan relies on.
-fn use_wrappers(apply: &mut Command, decision: &CheckResult) {
-    let Some(wrappers) = &decision.wrappers else { return };
+/// Runs an apply with the wrappers that the check of its plan relies on.
+async fn run_apply(
+    runner: &mut CommandRunner<'_>,
+    session: &Session,
+    mut apply: Command,
+    decision: &CheckResult,
+    pipe: Option<&Pipe>,
+) -> Result<Termination, EarlyExit> {
+    let Some(wrappers) = &decision.wrappers else { return Ok(runner.run_final_step(apply, pipe).await?) };
     apply.env(CLI_CONFIG_VARIABLE, &wrappers.cli_config);
 
     let providers = Vec::from_iter(wrappers.providers.iter().map(|provider| &**provider)).join(", ");
     print_line(&format!(
         "note: denobridge wraps {providers} to check unknown values, so you can ignore the warning about development overrides"
     ));
+    let termination = runner.run_final_step(apply, pipe).await?;
+
+    // A wrapper registers when it starts. No log shows whether a shim reattaches a provider instead.
+    let participants = session.dir.participants();
+    let bypassed = wrappers.providers.iter().find(|provider| !participants.iter().any(|other| **other == ***provider));
+    match bypassed {
+        Some(provider) if termination == Termination::Code(0) => {
+            let message = format!(
+                "the plan was applied without the wrapper of {provider}, so its unknown values were not checked"
+            );
+            let hint = "review those resources, and remove TF_REATTACH_PROVIDERS from your shim";
+            Err(fail_with(&Hinted::new(message).or_hint(hint).to_string()))
+        }
+        _ => Ok(termination),
+    }
 }
 
 async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -> Result<Termination, EarlyExit> {
@@ -238,7 +255,7 @@ async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -
 
     // Terraform never sees the original command line, so reject the flags that it would have rejected.
     let line = &line;
-    if let Some(flag) = line.flags.iter().find(|flag| PLAN_FLAGS.contains(&flag.name.as_str())) {
+    if let Some(flag) = line.flags.iter().find(|flag| flag.role() == Some(FlagRole::PlanOnly)) {
         return Err(fail_with(&format!("`{}` has no flag -{}", line.subcommand, flag.name)));
     }
 
@@ -292,24 +309,23 @@ async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -
         pipe.set_line_filter(Box::new(move |line| rewrite_apply_line(line, is_json, is_destroy)));
     }
 
-    let mut apply = build_apply(runner, &session, line, &file, decision.needs_variables);
-    use_wrappers(&mut apply, &decision);
-    Ok(runner.run_final_step(apply, pipe).await?)
+    let apply = build_apply(runner, &session, line, &file, decision.needs_variables);
+    run_apply(runner, &session, apply, &decision, pipe).await
 }
 
 /// Builds the probes for the user's command and for the plan that replaces it.
-fn build_flag_probes(runner: &CommandRunner<'_>, line: &CommandLine) -> (FlagProbe, FlagProbe) {
-    let original = FlagProbe::new(runner.command(None), &runner.arguments(), &line.subcommand);
+fn build_flag_probes(runner: &CommandRunner<'_>, line: &CommandLine) -> (StartupProbe, StartupProbe) {
+    let original = StartupProbe::new(runner.command(None), &runner.arguments(), &line.subcommand);
 
     let mut program = runner.command(None);
     remove_flag_env_vars(&mut program, "plan");
-    let plan = FlagProbe::new(program, &subcommand_arguments(line, "plan", is_plan_flag), "plan");
+    let plan = StartupProbe::new(program, &subcommand_arguments(line, "plan", is_plan_flag), "plan");
 
     (original, plan)
 }
 
 fn is_plan_flag(flag: &Flag) -> bool {
-    !APPLY_FLAGS.contains(&flag.name.as_str())
+    flag.role() != Some(FlagRole::ApplyOnly)
 }
 
 /// Builds the command that applies `plan_file`.
@@ -321,8 +337,7 @@ fn build_apply(
     with_variables: bool,
 ) -> Command {
     let mut command = build_subcommand(runner, session, line, "apply", |flag| {
-        let name = flag.name.as_str();
-        APPLY_FLAGS.contains(&name) || SHARED_FLAGS.contains(&name) || (with_variables && flag.is_variable())
+        matches!(flag.role(), Some(FlagRole::ApplyOnly | FlagRole::Shared)) || (with_variables && flag.is_variable())
     });
 
     command.arg(plan_file);

@@ -1,71 +1,17 @@
 //! Detects the flags that a wrapper, such as a version manager's shim, adds to only one of `plan` and `apply`.
 //!
 //! Applying a plan file does not reliably report them: Terraform ignores `-target` and the values in a `-var-file`, and
-//! OpenTofu can fail halfway. But both tools log their final arguments at startup, also for `-help`, which changes nothing.
+//! OpenTofu can fail halfway.
 
 use std::collections::BTreeSet;
-use std::process::{Command, Stdio};
 
 use denobridge_core::hinted::Hinted;
-use denobridge_hosts::terraform_command::{CommandLine, Flag};
+use denobridge_hosts::terraform_command::{CommandLine, Flag, FlagRole};
 
-use crate::saved_plan::mute_step_outputs;
-
-/// The flags that decide which changes a plan contains.
-const PLANNING_FLAGS: [&str; 11] = [
-    "destroy",
-    "exclude",
-    "exclude-file",
-    "invoke",
-    "refresh",
-    "refresh-only",
-    "replace",
-    "target",
-    "target-file",
-    "var",
-    "var-file",
-];
+use crate::startup_probe::StartupProbe;
 
 /// Stands for a value that differs in every invocation.
 const VARYING: &str = "…";
-
-const HELP_FLAG: &str = "-help";
-
-/// Precedes the arguments in the log. They include those from `TF_CLI_ARGS` variables.
-const LOG_PREFIX: &str = "CLI command args: []string{";
-
-/// A command that makes the tool report the flags that it receives.
-pub(super) struct FlagProbe {
-    command: tokio::process::Command,
-    subcommand: String,
-}
-
-impl FlagProbe {
-    /// Turns a command into a request for help. `program` has the command's environment, but no arguments.
-    pub(super) fn new(mut program: Command, arguments: &[String], subcommand: &str) -> Self {
-        // Right after the subcommand, the flag cannot become a value or an operand.
-        let position = arguments.iter().position(|word| word == subcommand).map_or(0, |index| index + 1);
-        let (before, after) = arguments.split_at(position);
-        program.args(before).arg(HELP_FLAG).args(after);
-
-        program.env("TF_LOG", "info").env("TF_LOG_CORE", "info").env_remove("TF_LOG_PATH");
-        program.env("CHECKPOINT_DISABLE", "1");
-        mute_step_outputs(&mut program);
-
-        let mut command = tokio::process::Command::from(program);
-        command.stdin(Stdio::null()).kill_on_drop(true);
-        Self { command, subcommand: subcommand.to_owned() }
-    }
-
-    /// Returns `None` if the tool does not report its flags, for example because the wrapper redirects the log.
-    async fn run(&mut self) -> Option<Vec<Flag>> {
-        let output = self.command.output().await.ok()?;
-
-        // A wrapper may merge the two streams.
-        let log = [output.stderr, output.stdout].concat();
-        planning_flags(&String::from_utf8_lossy(&log), &self.subcommand)
-    }
-}
 
 /// The result of a comparison that found no difference.
 #[derive(Debug)]
@@ -102,9 +48,14 @@ impl Comparison {
 }
 
 /// Fails if the tool reports other planning flags for the user's command than for the plan that replaces it.
-pub(super) async fn ensure_same_flags(mut original: FlagProbe, mut plan: FlagProbe) -> Result<Comparison, Hinted> {
+pub(super) async fn ensure_same_flags(
+    mut original: StartupProbe,
+    mut plan: StartupProbe,
+) -> Result<Comparison, Hinted> {
     let subcommand = original.subcommand.clone();
-    let (Some(mut original_flags), Some(mut plan_flags)) = tokio::join!(original.run(), plan.run()) else {
+    let (Some(mut original_flags), Some(mut plan_flags)) =
+        tokio::join!(probe_flags(&mut original), probe_flags(&mut plan))
+    else {
         return Ok(Comparison::Unreported);
     };
     if describe_difference(&original_flags, &plan_flags, &subcommand).is_none() {
@@ -113,7 +64,7 @@ pub(super) async fn ensure_same_flags(mut original: FlagProbe, mut plan: FlagPro
 
     // A value that changes between two plans, such as the name of a temporary file, cannot be compared.
     let mut uncompared = BTreeSet::new();
-    if let Some(repeated) = plan.run().await {
+    if let Some(repeated) = probe_flags(&mut plan).await {
         let is_repeated = |flag: &&Flag| repeated.iter().any(|other| is_same(flag, other));
         let varying = plan_flags.iter().filter(|flag| !is_repeated(flag)).map(|flag| flag.name.clone());
 
@@ -146,40 +97,19 @@ fn forget_value(flags: &mut [Flag], name: &str, stable: &[Flag]) {
     }
 }
 
-/// Returns the planning flags of the last `subcommand` in a log. A wrapper may also run other commands.
-fn planning_flags(log: &str, subcommand: &str) -> Option<Vec<Flag>> {
-    let lists = log.lines().rev().filter_map(|line| line.split_once(LOG_PREFIX)).map(|(_, list)| list);
-    let mut lines = lists.filter_map(|list| {
-        let words: Vec<_> = split_go_strings(list).into_iter().filter(|word| word != HELP_FLAG).collect();
-        CommandLine::parse(&words, |_| None)
-    });
-    let line = lines.find(|line| line.subcommand == subcommand)?;
+async fn probe_flags(probe: &mut StartupProbe) -> Option<Vec<Flag>> {
+    Some(planning_flags(probe.run().await?.line))
+}
 
+/// Returns the flags that decide which changes a plan contains.
+fn planning_flags(line: CommandLine) -> Vec<Flag> {
     // A repeated flag has the effect of its last occurrence.
     let mut flags: Vec<Flag> = Vec::new();
-    for flag in line.flags.into_iter().filter(|flag| PLANNING_FLAGS.contains(&flag.name.as_str())) {
+    for flag in line.flags.into_iter().filter(|flag| flag.role() == Some(FlagRole::Changes)) {
         flags.retain(|earlier| !is_same(earlier, &flag));
         flags.push(flag);
     }
-    Some(flags)
-}
-
-/// Splits a list of Go string literals. Escape sequences are kept, since the strings are only compared.
-fn split_go_strings(list: &str) -> Vec<String> {
-    let mut words = Vec::new();
-    let mut current: Option<String> = None;
-    let mut characters = list.chars();
-
-    while let Some(character) = characters.next() {
-        match (character, &mut current) {
-            ('"', None) => current = Some(String::new()),
-            ('"', Some(_)) => words.extend(current.take()),
-            ('\\', Some(word)) => word.extend(std::iter::once('\\').chain(characters.next())),
-            (_, Some(word)) => word.push(character),
-            (_, None) => {}
-        }
-    }
-    words
+    flags
 }
 
 fn describe_difference(original: &[Flag], plan: &[Flag], subcommand: &str) -> Option<String> {
@@ -226,17 +156,9 @@ fn is_same(left: &Flag, right: &Flag) -> bool {
 mod tests {
     use super::*;
 
-    fn logged_flags(subcommand: &str, arguments: &str) -> Vec<Flag> {
-        let words: Vec<_> = shlex::split(arguments).unwrap().iter().map(|word| format!("{word:?}")).collect();
-        let log = format!(
-            "[INFO]  {LOG_PREFIX}\"{subcommand}\", \"-help\", {}}}\n[INFO]  {LOG_PREFIX}\"output\"}}\n",
-            words.join(", ")
-        );
-        planning_flags(&log, subcommand).unwrap()
-    }
-
     fn difference(apply: &str, plan: &str) -> Option<String> {
-        describe_difference(&logged_flags("apply", apply), &logged_flags("plan", plan), "apply")
+        let flags = |line: String| planning_flags(CommandLine::parse(&shlex::split(&line).unwrap(), |_| None).unwrap());
+        describe_difference(&flags(format!("apply {apply}")), &flags(format!("plan {plan}")), "apply")
     }
 
     #[test]
@@ -269,19 +191,15 @@ mod tests {
     async fn silent_repetition_keeps_the_difference() {
         let dir = tempfile::tempdir().unwrap();
         let probe = |subcommand: &str, flag: &str| {
-            let script = format!("mkdir {subcommand} && echo '{LOG_PREFIX}\"{subcommand}\", \"{flag}\"}}'");
-            let mut shell = Command::new("sh");
+            let log = format!(r#"[INFO] CLI args: []string{{"tool", "{subcommand}", "{flag}"}}"#);
+            let script = format!("mkdir {subcommand} && echo '{log}'");
+            let mut shell = std::process::Command::new("sh");
             shell.current_dir(dir.path()).args(["-c", &script, "tool"]);
-            FlagProbe::new(shell, &[], subcommand)
+            StartupProbe::new(shell, &[], subcommand)
         };
 
         let result = ensure_same_flags(probe("apply", "-target=a.b"), probe("plan", "-lock=false")).await;
 
         assert!(result.unwrap_err().to_string().contains("`-target=a.b` to `apply`"));
-    }
-
-    #[test]
-    fn missing_log_is_no_evidence() {
-        assert!(planning_flags("Usage: terraform [global options] apply [options] [PLAN]", "apply").is_none());
     }
 }

@@ -20,6 +20,7 @@ use crate::configuration::{Configuration, Inclusion, VARIABLE};
 use crate::enforcement::CiWrapper;
 use crate::protocol::HostKind;
 use crate::run_state::{COMMAND_ENV_VAR, RUN_VARIABLE, RunLocation};
+use crate::startup_probe::{Startup, StartupProbe};
 
 /// Prefixes of environment variables that apply to the user's command only.
 const EXCLUDED_ENV_PREFIXES: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
@@ -236,20 +237,21 @@ impl PlanCommand {
         command
     }
 
-    /// Reads the plan file only to make the tool start its providers.
-    pub(super) async fn start_providers(&self) -> Result<(), String> {
-        self.query(&["show"], Some(&self.arguments.file)).await.map(drop)
+    pub(super) fn variable(&self, name: &str) -> Option<String> {
+        env_var(&self.environment, name)
     }
 
-    /// Returns what the tool logs when it starts for `apply`, and the directory in which it starts.
-    pub(super) async fn startup_log(&self) -> Result<(String, &Path), String> {
-        let mut command = self.base_command();
-        command.args(self.arguments.chdir.iter().map(|dir| format!("-chdir={dir}"))).args(["apply", "-help"]);
-        command.env("TF_LOG", "debug").env("CHECKPOINT_DISABLE", "1");
+    /// Returns what the tool reports when it starts for `apply`, with absolute paths.
+    pub(super) async fn probe_startup(&self) -> Result<Startup, String> {
+        let chdir = self.arguments.chdir.iter().map(|dir| format!("-chdir={dir}"));
+        let arguments: Vec<_> = chdir.chain(["apply".to_owned()]).collect();
 
-        // A shim may merge the two streams.
-        let output = command.output().await.map_err(|error| error.to_string())?;
-        Ok((String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned(), &self.dir))
+        let startup = StartupProbe::new(self.base_command().into_std(), &arguments, "apply").run().await;
+        let mut startup = startup.ok_or("the tool did not log its CLI configuration, perhaps because of a shim")?;
+        for file in &mut startup.cli_config_files {
+            *file = self.dir.join(&file);
+        }
+        Ok(startup)
     }
 
     /// Explains the path of the private copy, if a message from the tool contains it.

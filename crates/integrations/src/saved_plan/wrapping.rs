@@ -1,21 +1,23 @@
 //! Wraps providers for one apply, so that they send events once the unknown values are known.
 //!
-//! The wrappers are `dev_overrides` in a private CLI configuration. A shim can replace that file, and the environment can
-//! reattach a provider, so the tool itself must confirm that it uses them.
+//! The wrappers are `dev_overrides` in a private CLI configuration. A shim can replace that file, so the tool itself
+//! must confirm that it loads the file.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::PlanCommand;
+use crate::configuration::names_provider;
 use crate::process::Launcher;
 use crate::run_state::CommandDir;
+use crate::startup_probe::Startup;
 
 /// Selects the CLI configuration of Terraform and OpenTofu.
 pub(crate) const CLI_CONFIG_VARIABLE: &str = "TF_CLI_CONFIG_FILE";
 
-/// Precedes each CLI configuration file in the tool's log.
-const LOADING_PREFIX: &str = "Loading CLI configuration from ";
+/// Lists the running providers that the tool uses in place of any executable.
+const REATTACH_VARIABLE: &str = "TF_REATTACH_PROVIDERS";
 
 /// The providers to wrap, and the places in which the tool finds them.
 pub struct WrapRequest {
@@ -33,12 +35,6 @@ pub struct WrapRequest {
     pub command_dir: CommandDir,
 }
 
-/// What the tool reports when it starts.
-struct Startup {
-    cli_config_files: Vec<PathBuf>,
-    is_opentofu: bool,
-}
-
 impl PlanCommand {
     /// Wraps `providers`. Returns the CLI configuration for the apply, or the reason why it would not use the wrappers.
     pub(crate) async fn wrap_providers(
@@ -47,7 +43,11 @@ impl PlanCommand {
         dir: &CommandDir,
         launcher: Arc<dyn Launcher>,
     ) -> Result<PathBuf, String> {
-        let Startup { cli_config_files, is_opentofu } = self.probe_startup().await?;
+        if self.reattaches_any(providers) {
+            return Err(format!("{REATTACH_VARIABLE} replaces the provider"));
+        }
+
+        let Startup { cli_config_files, is_opentofu, .. } = self.probe_startup().await?;
         let request = WrapRequest {
             providers: providers.clone(),
             cli_config_files,
@@ -65,26 +65,12 @@ impl PlanCommand {
         if !wrapped.probe_startup().await?.cli_config_files.contains(&cli_config) {
             return Err(format!("a shim replaces {CLI_CONFIG_VARIABLE}"));
         }
-
-        // A wrapper registers in the command's folder when it starts.
-        wrapped.start_providers().await?;
-        let participants = dir.participants();
-        match providers.iter().find(|provider| !participants.iter().any(|address| **address == ***provider)) {
-            Some(provider) => Err(format!("{} did not start the wrapper of {provider}", self.program_name())),
-            None => Ok(cli_config),
-        }
+        Ok(cli_config)
     }
 
-    async fn probe_startup(&self) -> Result<Startup, String> {
-        let (log, dir) = self.startup_log().await?;
-
-        // A shim may run the tool several times, and the last run is the apply.
-        let start = log.rfind(" CLI args: ").ok_or("a shim hides the tool's log, which names its CLI configuration")?;
-        let files = log[start..].lines().filter_map(|line| line.split_once(LOADING_PREFIX));
-
-        Ok(Startup {
-            cli_config_files: files.map(|(_, file)| dir.join(file)).collect(),
-            is_opentofu: log.contains("OpenTofu version:"),
-        })
+    fn reattaches_any(&self, providers: &BTreeSet<Arc<str>>) -> bool {
+        let text = self.variable(REATTACH_VARIABLE).unwrap_or_default();
+        let reattached: serde_json::Map<_, _> = serde_json::from_str(&text).unwrap_or_default();
+        reattached.keys().any(|source| providers.iter().any(|provider| names_provider(source, provider)))
     }
 }

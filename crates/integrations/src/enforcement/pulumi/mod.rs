@@ -23,6 +23,11 @@ pub use support::{AnalyzedResource, AnalyzerRequest, PulumiSupport};
 pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
     let line = CommandLine::parse(&runner.arguments(), original_env_var);
 
+    if runner.policy.enforces
+        && let Some(syntax) = line.unknown_syntax()
+    {
+        return runner.reject_unknown(&syntax).await;
+    }
     if line.value("help") == Some("true") {
         return runner.pass_through().await;
     }
@@ -48,7 +53,7 @@ pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, E
         [name @ ("watch" | "do" | "neo"), ..] => {
             runner.reject_unchecked(&format!("`pulumi {name}` has no preview")).await
         }
-        // The first operand may be the value of an unknown flag, so the real subcommand could still be `up`.
+        // The first operand may be the value of a subcommand's flag, so the real subcommand could still be `up`.
         _ if line.is_ambiguous => runner.reject_unchecked("put the subcommand before its flags").await,
         _ => runner.pass_through().await,
     }

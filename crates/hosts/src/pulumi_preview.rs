@@ -47,9 +47,9 @@ impl<P> Step<P> {
         self.state().map(Resource::provider_urn).filter(|urn| !urn.is_empty())
     }
 
-    /// Returns `true` if a provider manages the step's resource.
-    pub fn is_managed_by_provider(&self) -> bool {
-        !is_provider(&self.urn) && self.new_state.iter().chain(&self.old_state).any(|state| state.custom)
+    /// Returns `true` if no provider manages the step's resource.
+    pub fn is_component(&self) -> bool {
+        !self.new_state.iter().chain(&self.old_state).any(|state| state.custom)
     }
 
     /// Returns the URN and ID that identify the existing object.
@@ -163,6 +163,11 @@ pub struct StepEvent {
 /// Returns `true` if `urn` names a provider resource.
 pub fn is_provider(urn: &str) -> bool {
     urn_token(urn).starts_with(PROVIDER_TOKEN_PREFIX)
+}
+
+/// Returns `true` if `urn` names a provider resource or the stack itself.
+pub fn is_internal(urn: &str) -> bool {
+    is_provider(urn) || urn_token(urn) == "pulumi:pulumi:Stack"
 }
 
 /// Returns the package if a preview omits `urn` as a default provider.

@@ -5,6 +5,7 @@ use std::io;
 use std::net::Ipv4Addr;
 
 use async_trait::async_trait;
+use denobridge_hosts::pulumi_preview::is_internal;
 use parking_lot::Mutex;
 use serde_json::{Map, Value as Json};
 use tonic::transport::server::TcpIncoming;
@@ -34,9 +35,9 @@ type Properties = Map<String, Json>;
 /// Checks the resources that the engine sends to the analyzer.
 #[async_trait]
 pub trait Policy: Send + Sync + 'static {
-    /// Checks a resource that a provider manages. Secrets are hidden as in the engine's events. An error is a
-    /// violation.
-    async fn check(&self, urn: String, inputs: Properties, provider_inputs: Properties) -> Result<(), String>;
+    /// Checks a resource, or a component, which has no `provider_inputs`. Secrets are hidden as in the engine's events.
+    /// An error is a violation.
+    async fn check(&self, urn: String, inputs: Properties, provider_inputs: Option<Properties>) -> Result<(), String>;
 }
 
 /// Serves `policy` in the background until `shutdown` completes. Returns the loopback port.
@@ -118,10 +119,12 @@ impl Analyzer for Service {
 
     async fn analyze(&self, request: Request<rpc::AnalyzeRequest>) -> Result<Response<rpc::AnalyzeResponse>, Status> {
         let rpc::AnalyzeRequest { properties, urn, provider } = request.into_inner();
-        let Some(provider) = provider else { return Ok(Response::new(rpc::AnalyzeResponse::default())) };
+        if is_internal(&urn) {
+            return Ok(Response::new(rpc::AnalyzeResponse::default()));
+        }
 
         let inputs = self.decode(properties)?;
-        let provider_inputs = self.decode(provider.properties)?;
+        let provider_inputs = provider.map(|provider| self.decode(provider.properties)).transpose()?;
 
         let mut diagnostics = Vec::new();
         if let Err(message) = self.policy.check(urn, inputs, provider_inputs).await {

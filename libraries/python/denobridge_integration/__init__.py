@@ -140,7 +140,7 @@ class _StatusAndValue(NamedTuple):
 class Inspection(_StatusAndValue):
     """A value in an event. ``status`` is ``known``, ``unknown``, ``redacted`` or ``unset``."""
 
-    #: ``unset`` or ``configured`` for an unknown argument, if proven. It is not an element of the tuple.
+    #: ``unset``, ``configured`` or ``derived`` for an unknown argument, if proven. It is not an element of the tuple.
     cause: Optional[str] = None
 
 
@@ -197,8 +197,8 @@ def _find_cause(event: Dict[str, Any], steps: List[Optional[str]]) -> Optional[s
     for path, cause in causes.items():
         listed = parse_path(path)
 
-        # A configured value can lack a field, but an unset value lacks all fields.
-        if listed == steps or (cause == "unset" and listed == steps[: len(listed)]):
+        # A configured value can lack a field. The other causes apply to all fields.
+        if listed == steps or (cause != "configured" and listed == steps[: len(listed)]):
             return cause
     return None
 
@@ -429,7 +429,7 @@ class _Connection:
             try:
                 self._target.write(line)
                 self._target.flush()
-            except (BrokenPipeError, ValueError):
+            except BrokenPipeError, ValueError:
                 # The host has gone; its end of our input tells us so too.
                 pass
 
@@ -437,4 +437,5 @@ class _Connection:
 def _line(message: Dict[str, Any]) -> bytes:
     text = json.dumps(message, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
     # Half of a surrogate pair, as a name of a file can have, is no UTF-8.
-    return text.encode("utf-8", "replace") + b"\n"
+    # The first line break ends any partial line that other code has printed.
+    return b"\n" + text.encode("utf-8", "replace") + b"\n"

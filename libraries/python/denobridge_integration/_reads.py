@@ -71,22 +71,39 @@ class _Node:
             yield from child.descendants()
 
 
+def _listed(event: dict[str, Any], reason: str) -> set[str]:
+    """Returns the full paths that an event lists as ``unknown`` or ``redacted``."""
+    return {
+        state + ("" if relative[:1] in ("", "[") else ".") + relative
+        for state, paths in event.get(reason, {}).items()
+        for relative in paths
+    }
+
+
+def _caused_by(event: dict[str, Any], cause: str) -> set[str]:
+    return {path for path, other in event.get("unknown_causes", {}).items() if other == cause}
+
+
+def _missing_location(event: dict[str, Any]) -> set[str]:
+    """Returns the fields that a review lacks for a file outside a root module."""
+    run = event.get("run", {})
+    if not run.get("plan_file") or run.get("root_module") is not None:
+        return set()
+    return {f"run.{field}" for field in ("root_module", "workspace") if not run.get(field)}
+
+
+def _awaited(event: dict[str, Any]) -> set[str]:
+    """Returns the paths without which a hook cannot decide."""
+    unknown = _listed(event, "unknown") - _listed(event, "redacted") - _caused_by(event, "unset")
+    return unknown | _missing_location(event) | set(event.get("unknown_arguments", []))
+
+
 def _index(event: dict[str, Any]) -> _Node:
     root = _Node()
-    arguments = set(event.get("unknown_arguments", []))
+    arguments = set(event.get("unknown_arguments", [])) - _caused_by(event, "derived")
 
-    for reason in ("unknown", "redacted"):
-        for state, paths in event.get(reason, {}).items():
-            for relative in paths:
-                path = state + ("" if relative[:1] in ("", "[") else ".") + relative
-                root.add(path, path, path in arguments)
-
-    # A review cannot locate a file that is outside a root module.
-    run = event.get("run", {})
-    if run.get("plan_file") and run.get("root_module") is None:
-        for field in ("root_module", "workspace"):
-            if not run.get(field):
-                root.add(f"run.{field}", f"run.{field}", False)
+    for path in [*_listed(event, "unknown"), *_listed(event, "redacted"), *_missing_location(event)]:
+        root.add(path, path, path in arguments)
 
     if event.get("ambiguous_address"):
         for field in _ADDRESS_FIELDS:
@@ -95,7 +112,7 @@ def _index(event: dict[str, Any]) -> _Node:
 
 
 class Waiting(Exception):
-    """Ends a hook that has read an unknown argument, if the host can call it again once the value is known."""
+    """Ends a hook that has read an unknown value. The host waits for the value, or reports the check as undecided."""
 
 
 class Reads:
@@ -107,7 +124,7 @@ class Reads:
         self.used_unknown = False
         #: Whether a read has raised ``Waiting``, which the hook may have caught.
         self.is_waiting = False
-        self._awaited = set(event.get("unknown_arguments", [])) if event.get("can_wait") else set()
+        self._awaited = _awaited(event) if event.get("can_wait") else set()
 
         resource = event.get("resource") or {}
         self._owner = resource.get("address") or resource.get("type")

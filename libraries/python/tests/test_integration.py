@@ -54,6 +54,7 @@ class Child:
         return self.id
 
     def next(self):
+        assert self.process.stdout.readline() == b"\n", "each message starts a new line"
         return json.loads(self.process.stdout.readline())
 
     def call(self, method, params):

@@ -82,12 +82,25 @@ class Reads(unittest.TestCase):
 
         self.assertEqual(set(ask(json.dumps, event)["blind_spots"]), set(EVENT["unknown_arguments"]))
 
+    def test_only_an_unset_value_lets_the_hook_continue(self):
+        def read_id(event):
+            event["planned_state"].get("id")
+
+        with self.assertRaisesRegex(Exception, "planned_state.id"):
+            ask(read_id, EVENT | {"can_wait": True})
+
+        result = ask(read_id, EVENT | {"can_wait": True, "unknown_causes": {"planned_state.id": "unset"}})
+        self.assertEqual((result["blind_spots"], result["used_unknown"]), (["planned_state.id"], True))
+
+    def test_copy_does_not_read_a_derived_value(self):
+        causes = dict.fromkeys(EVENT["unknown_arguments"], "derived")
+        self.assertNotIn("blind_spots", ask(json.dumps, EVENT | {"can_wait": True, "unknown_causes": causes}))
+
     def test_reports_whether_a_hook_met_an_unknown_value(self):
         table = [
             (False, lambda event: event["planned_state"]["name"]),
             (False, lambda event: inspect(event, "planned_state.name")),
             (True, lambda event: inspect(event, "planned_state.id")),
-            (True, lambda event: event["planned_state"].get("id")),
             (True, lambda event: json.dumps(event["planned_state"]["disk"])),
             (True, lambda event: event["unknown"]),
         ]

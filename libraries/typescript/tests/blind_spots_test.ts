@@ -63,7 +63,8 @@ async function findBlindSpots(
     },
   });
 
-  const verdict = await policy.ask("postPlan", EVENT);
+  // The hook continues after its first unknown value.
+  const verdict = await policy.ask("postPlan", { ...EVENT, can_wait: false });
   return verdict.blind_spots ?? [];
 }
 
@@ -261,10 +262,18 @@ Deno.test("inspect classifies paths without a blind spot", async () => {
 });
 
 Deno.test("an error names the hidden value", async () => {
-  await rejects(findBlindSpots((state) => state.acl.length), {
-    name: "TypeError",
-    message: /\(planned_state\.acl is unknown\)$/,
-  });
+  const hooks: Hooks = {
+    postPlan: ({ planned_state }) => (planned_state as Values).acl.length,
+  };
+  await using lenient = await startIntegration(
+    integration({ name: "", hooks }),
+    {},
+    {},
+    { blind_spots: "warn" },
+  );
+
+  const error = /\(planned_state\.acl is unknown\)$/;
+  await rejects(lenient.ask("postPlan", EVENT), error);
 });
 
 Deno.test("reports reads of stored events", async () => {
@@ -290,7 +299,7 @@ Deno.test("the setting decides the verdict", async () => {
 
   await using strict = await start(hooks);
   equal((await strict.ask("postPlan", EVENT)).status, "undecided");
-  equal((await strict.ask("preApply", EVENT)).status, "fail");
+  equal((await strict.ask("preApply", EVENT)).status, "undecided");
   equal((await strict.ask("postApply", EVENT)).status, "pass");
 
   await using lenient = await startIntegration(
@@ -463,13 +472,21 @@ Deno.test("a read by name ends a hook that can wait", async () => {
     },
   });
 
-  read = (state) => state.size;
-  await rejects(policy.ask("postPlan", event), /planned_state.size is unknown/);
-  equal(hasFinished!, false);
+  for (const name of ["size", "id"]) {
+    read = (state) => state[name];
+    deepEqual([await policy.ask("postPlan", event), hasFinished!], [
+      { status: "undecided", blind_spots: [`planned_state.${name}`] },
+      false,
+    ]);
+  }
 
   read = (state) => JSON.stringify(state);
   const { blind_spots } = await policy.ask("postPlan", event);
   deepEqual([blind_spots, hasFinished!], [["planned_state.size"], true]);
+
+  const unknown_causes = { "planned_state.size": "derived" } as const;
+  const verdict = await policy.ask("postPlan", { ...event, unknown_causes });
+  equal(verdict.status, "pass");
 });
 
 Deno.test("reports whether a hook met an unknown value", async () => {
@@ -482,7 +499,6 @@ Deno.test("reports whether a hook met an unknown value", async () => {
     [false, (event) => event.planned_state?.name],
     [false, (event) => inspect(event, "planned_state.name")],
     [true, (event) => inspect(event, "planned_state.id")],
-    [true, (event) => event.planned_state?.id],
     [true, (event) => ({ ...event.planned_state })],
     [true, (event) => event.unknown],
   ];

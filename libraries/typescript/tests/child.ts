@@ -39,7 +39,8 @@ export class Child implements AsyncDisposable {
 
   /** The next message. */
   async next(): Promise<Message> {
-    return JSON.parse(await this.line());
+    // An integration writes a line break before each message.
+    return JSON.parse(await this.line() || await this.line());
   }
 
   /** The next line. */

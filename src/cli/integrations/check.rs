@@ -162,12 +162,12 @@ async fn send_events(client: &Client, events: &EventSet, adapter: &CheckEvents) 
     for event in &events.all {
         // Skip the events of other providers. Count the rest, to explain the outcome if no hook is called.
         let provider = event.summary.run.provider.as_ref();
-        if provider.is_some_and(|provider| !integration.is_for(&provider.address)) {
+        let type_name = event.summary.resource.as_ref().map(|resource| &*resource.type_name);
+        if provider.is_some_and(|provider| !integration.is_for(&provider.address, type_name)) {
             continue;
         }
         in_scope += 1;
 
-        let type_name = event.summary.resource.as_ref().map(|resource| &*resource.type_name);
         let outcome = match client.wants(event.hook, type_name, event.summary.action).await {
             // The integration does not subscribe to this event.
             Ok(false) => continue,

@@ -27,8 +27,9 @@ pub(super) struct InstalledPackages {
 #[async_trait]
 impl ProjectPackages for InstalledPackages {
     async fn convert(&self, changes: &[ResourceChange], project: Option<&Path>) -> Result<Vec<PreviewStep>, String> {
-        // Built-in and native packages keep their Pulumi names. The project is only needed if other packages remain.
-        let mut names: BTreeSet<_> = changes.iter().map(ResourceChange::package).collect();
+        // Components, and built-in and native packages, keep their Pulumi names. Only other packages need the project.
+        let resources = changes.iter().filter(|change| !change.is_component);
+        let mut names: BTreeSet<_> = resources.map(ResourceChange::package).collect();
         names.retain(|name| !BUILT_IN_PACKAGES.contains(name) && !self.native.iter().any(|native| native == name));
         let Some(first) = names.first() else { return to_preview_steps(changes, &[]) };
 
@@ -55,7 +56,7 @@ impl ProjectPackages for InstalledPackages {
         }
 
         let steps = to_preview_steps(changes, &packages.iter().collect::<Vec<_>>())?;
-        for step in &steps {
+        for step in steps.iter().filter(|step| !step.is_component) {
             // A colon means that the name is still a Pulumi token, not a Terraform type.
             if step.type_name.contains(':') && packages.iter().any(|package| *package.name() == *step.provider) {
                 let message =

@@ -31,7 +31,7 @@ use crate::Hook;
 pub use self::discovery::{AmbiguousConfigError, ConfigSearch, Discovery, GATE, VARIABLE};
 pub use self::error::{ConfigurationError, ConfigurationErrorKind, ConfigurationErrors};
 pub use self::inclusions::{BlindSpotMode, Inclusion};
-pub(crate) use self::scope::matches_provider as names_provider;
+pub(crate) use self::scope::{matches_provider as names_provider, sample_types};
 
 /// The maximum configurable timeout.
 pub(crate) const MAXIMUM_TIMEOUT: Duration = Duration::from_secs(3_600);
@@ -100,16 +100,18 @@ impl Configuration {
         self.integrations.iter().any(|integration| integration.includes(inclusion))
     }
 
-    /// Returns `true` if a hard integration's scope includes `provider`.
+    /// Returns `true` if a hard integration's scope includes this type of `provider`.
     #[must_use]
-    pub fn enforces(&self, provider: &str) -> bool {
+    pub fn enforces(&self, provider: &str, type_name: &str) -> bool {
         self.integrations
             .iter()
-            .any(|integration| integration.fail_mode == FailMode::Hard && integration.is_for(provider))
+            .any(|integration| integration.fail_mode == FailMode::Hard && integration.is_for(provider, [type_name]))
     }
 
     pub(crate) fn needs_unset_arguments(&self) -> bool {
-        self.integrations.iter().any(|integration| integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset)
+        self.integrations.iter().any(|integration| {
+            integration.is_strict() || integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset
+        })
     }
 }
 

@@ -1,5 +1,8 @@
 //! Matches providers against an integration's scope.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use super::Integration;
 
 const TERRAFORM_REGISTRY: &str = "registry.terraform.io";
@@ -15,13 +18,28 @@ const EMBEDDED_PROVIDER: &str = "denobridge";
 
 impl Integration {
     /// Returns `true` if the scope includes a provider, given by its source address or, if that is unknown, by its
-    /// name.
+    /// name. `type_names` are some of its types, by which `google` includes `google-beta`.
     ///
     /// An empty scope includes every provider.
     #[must_use]
-    pub fn is_for(&self, provider: &str) -> bool {
-        self.providers.is_empty() || self.providers.iter().any(|entry| matches_provider(entry, provider))
+    pub fn is_for<'a>(&self, provider: &str, type_names: impl IntoIterator<Item = &'a str>) -> bool {
+        let is_listed = |prefix: &str| self.providers.iter().any(|entry| entry.eq_ignore_ascii_case(prefix));
+
+        self.providers.is_empty()
+            || self.providers.iter().any(|entry| matches_provider(entry, provider))
+            || type_names.into_iter().filter_map(type_prefix).any(is_listed)
     }
+}
+
+/// Returns `google` for `google_sql_user`.
+fn type_prefix(type_name: &str) -> Option<&str> {
+    type_name.split_once('_').map(|(prefix, _)| prefix)
+}
+
+/// Returns one type name for each prefix, which is enough for [`Integration::is_for`].
+pub(crate) fn sample_types<'a>(type_names: impl IntoIterator<Item = &'a Arc<str>>) -> Vec<Arc<str>> {
+    let by_prefix: BTreeMap<_, _> = type_names.into_iter().map(|name| (type_prefix(name), name)).collect();
+    by_prefix.into_values().cloned().collect()
 }
 
 /// Compares two providers. If either has no known publisher, only their names count.
@@ -104,6 +122,18 @@ mod tests {
             assert!(matches_provider(entry, "random_v3") && !matches_provider(entry, "random-beta"), "{entry}");
             assert!(!matches_provider(entry, "rand") && !matches_provider(entry, "hashicorp/time"), "{entry}");
         }
+    }
+
+    #[test]
+    fn name_covers_providers_with_its_types() {
+        let program = crate::configuration::Program::Command(Vec::new());
+        let scoped =
+            |name: &str| Integration { providers: vec![name.into()], ..Integration::new("a", program.clone(), "") };
+
+        assert!(scoped("Google").is_for("hashicorp/google-beta", ["google_sql_user"]));
+        assert!(scoped("google-beta").is_for("hashicorp/google-beta", ["google_sql_user"]));
+        assert!(!scoped("google-beta").is_for("hashicorp/google", ["google_sql_user"]));
+        assert!(!scoped("aws").is_for("hashicorp/awscc", ["awscc_s3_bucket"]));
     }
 
     #[test]

@@ -8,9 +8,10 @@ use parking_lot::Mutex;
 use serde_json::Value as Json;
 
 use super::effect::{HookPosition, ResponseEffect};
-use super::unset_arguments::UnsetArguments;
+use super::unset_arguments::{Derivation, UnsetArguments};
 use super::waiting::Waiting;
 use super::{HookCall, candidates};
+use crate::Hook;
 use crate::configuration::{BlindSpotMode, DynamicMode, FailMode, Integration, ValueMode};
 use crate::process::redacted_line;
 use crate::protocol::{HookResult, HostKind};
@@ -50,6 +51,17 @@ const STAGE_HOOK_HINT: &str = "a policy with `plan-stage-complete` cannot wait f
 
 const DELETES_FIRST_HINT: &str = "the replacement deletes the old object before the value is known. Let it create \
     first, with `create_before_destroy` or `deleteBeforeReplace: false`, or apply its dependencies first";
+
+const RESULT_HINT: &str = "only the provider sets this attribute, so make the policy check an argument instead";
+
+const TAGS_HINT: &str = "the provider derives the value from `tags` and its default tags. Apply their dependencies \
+    first, or make the policy check `tags`";
+
+const UNRECORDED_INPUTS_HINT: &str = "Pulumi has no inputs for this component. Pass its arguments to the constructor \
+    of `ComponentResource`, or make the policy check the component's resources instead";
+
+const UNRECORDED_PRIOR_HINT: &str = "Pulumi has stored no inputs for this component. Make the policy handle that with \
+    `inspect(event, \"prior_state\")`, or deploy once with `blind_spots = \"warn\"`";
 
 /// A blind spot to report.
 pub(super) struct BlindSpot {
@@ -194,6 +206,7 @@ impl Assessment<'_> {
 
         match reason {
             _ if self.has_denied => Some(self.describe(path, reason)),
+            Reason::Unknown if self.stays_unknown(path) => Some(self.describe(path, reason)),
             Reason::Unknown if planned_attribute(path).is_some() && self.waiting == Waiting::Possible => {
                 self.call.context.postponed?;
                 let spot = self.describe(path, reason);
@@ -208,6 +221,20 @@ impl Assessment<'_> {
                 Some(BlindSpot::general(message, None))
             }
             _ => Some(self.describe(path, reason)),
+        }
+    }
+
+    /// Returns `true` if a second check cannot know the value, so that waiting would only stop the apply halfway.
+    fn stays_unknown(&self, path: &str) -> bool {
+        let has_final_inputs = self.call.context.change.is_some_and(|change| change.proposed.is_wholly_known());
+        self.prefix_of(path).is_some() || (has_final_inputs && self.is_result(path))
+    }
+
+    /// Returns the argument from which the provider generates the value at `path`, such as `name_prefix`.
+    fn prefix_of(&self, path: &str) -> Option<String> {
+        match self.call.context.derivation(planned_attribute(path)?)? {
+            Derivation::Prefix(argument) => Some(self.printable(&argument)),
+            Derivation::Tags => None,
         }
     }
 
@@ -280,17 +307,35 @@ impl Assessment<'_> {
         let deletes_before_recheck = self.call.context.recheck.is_some()
             && self.call.context.change.is_some_and(|change| change.deletion_order != DeletionOrder::AfterCreation);
 
+        if reason == Reason::Unknown
+            && let Some(prefix) = self.prefix_of(path)
+        {
+            return Some(format!(
+                "the provider generates the value from `{prefix}` during the create. Make the policy check `{prefix}` \
+                 if `inspect(event, PATH).cause` is \"derived\", or set the value in place of its prefix"
+            ));
+        }
+
+        let is_component = self.call.context.change.is_some_and(|change| change.is_component);
+        let is_whole_state = path == "prior_state" || PLANNED_STATES.contains(&path);
+        let is_result = planned_attribute(path).is_some_and(|name| !name.is_empty()) && self.is_result(path);
+        let derivation = planned_attribute(path).and_then(|attribute| self.call.context.derivation(attribute));
+
         let hint = match reason {
             Reason::Unknown if self.has_denied => WAITING_HINT,
+            Reason::Unknown if is_component && path == "prior_state" => UNRECORDED_PRIOR_HINT,
+            Reason::Unknown if is_component && is_whole_state => UNRECORDED_INPUTS_HINT,
+            Reason::Unknown if is_result && host == HostKind::Terraform => RESULT_HINT,
             Reason::Unknown if self.waiting == Waiting::PreventedByStageHook => STAGE_HOOK_HINT,
             Reason::Unknown if deletes_before_recheck && self.waiting == Waiting::Impossible => DELETES_FIRST_HINT,
             Reason::Unknown if lacks_proof && has_plan_file => {
                 "a JSON plan alone cannot prove that an argument is unset; review the saved plan, or pass the \
                  initialized root module as --root-module"
             }
-            Reason::Unknown if path == "prior_state" || PLANNED_STATES.contains(&path) => {
+            Reason::Unknown if is_whole_state => {
                 "Pulumi sends providers only a part of this replacement; use `denobridge run`"
             }
+            Reason::Unknown if derivation == Some(Derivation::Tags) => TAGS_HINT,
             Reason::Unknown => unknown_hint(has_plan_file && host == HostKind::Pulumi),
             // The denial may be unrelated to this value.
             Reason::Unset(_) | Reason::Unlisted if self.has_denied => return None,
@@ -336,7 +381,13 @@ impl BlindSpots {
         payload: &str,
         known: &KnownSecrets,
     ) -> Vec<BlindSpot> {
-        let paths = response.blind_spots.as_deref().unwrap_or_default();
+        let mut paths = response.blind_spots.clone().unwrap_or_default();
+
+        // A component without recorded inputs has no state, which a client could mistake for a deletion.
+        let lacks_inputs = call.context.change.is_some_and(|change| change.is_component && !change.planned.is_known());
+        if lacks_inputs && paths.is_empty() && response.used_unknown != Some(false) {
+            paths.push(if call.hook == Hook::PrePlan { "proposed_state" } else { "planned_state" }.to_owned());
+        }
         if paths.is_empty() && call.context.plan.is_none() {
             return Vec::new();
         }
@@ -401,11 +452,6 @@ impl HiddenPaths {
 
     pub(super) fn is_unknown(&self, path: &str) -> bool {
         find_listed(&self.unknown, path).is_some()
-    }
-
-    /// Returns `true` if `path` is a planned value that is unknown, but neither redacted nor unset.
-    pub(super) fn is_unknown_argument(&self, unset: Option<&UnsetArguments>, path: &str) -> bool {
-        planned_attribute(path).is_some() && Reason::of_path(self, unset, path) == Reason::Unknown
     }
 
     /// Returns `true` if `path` is unknown because the configuration does not set its argument.
@@ -477,7 +523,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::Hook;
     use crate::configuration::Program;
     use crate::engine::{CallContext, Label, Recheck};
     use crate::protocol::{Host, Operation, Phase, Run, Stage};
@@ -573,7 +618,7 @@ mod tests {
     fn finds_a_key_in_either_spelling() {
         let event = json!({ "unknown": { "planned_state": ["tags[\"owner\"]", "tags[\"a.b\"]"] } });
         let hidden = HiddenPaths::of_event(&event.to_string());
-        let is_unknown = |path| hidden.is_unknown_argument(None, &format!("planned_state.tags{path}"));
+        let is_unknown = |path| hidden.is_unknown(&format!("planned_state.tags{path}"));
 
         assert_eq!([".owner", "[\"owner\"]", "[\"a.b\"]"].map(is_unknown), [true; 3]);
         assert_eq!([".owners", ".a.b", ""].map(is_unknown), [false; 3]);

@@ -8,6 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::CallContext;
 use super::blind_spots::HiddenPaths;
+use super::waiting::ends_at_unknown_value;
 use crate::configuration::{BlindSpotMode, Configuration, Inclusion, Integration, ValueMode};
 use crate::protocol::HostKind;
 use crate::redaction::{self, KnownSecrets, View};
@@ -74,6 +75,9 @@ impl CheckEvents {
         }
         if hook.subject() == HookSubject::Instance && integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset {
             event["unknown_causes"] = json!({});
+        }
+        if ends_at_unknown_value(hook, integration) {
+            event["can_wait"] = true.into();
         }
         if integration.values == ValueMode::Full {
             self.reveal_sample_secret(&mut event);

@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::PostponedChecks;
 use super::blind_spots::PLANNED_STATES;
-use super::unset_arguments::{UnsetArguments, without_indices};
+use super::unset_arguments::{Derivation, UnsetArguments, without_indices};
 use crate::configuration::{Inclusion, Integration};
 use crate::redaction::{self, KnownSecrets, View};
 use crate::saved_plan::{InstanceChange, ProviderSettings, SavedPlan};
@@ -114,22 +114,39 @@ impl CallContext<'_> {
         Some(event)
     }
 
-    /// Returns the unknown values of `event` that come from the configuration, as opposed to the provider.
-    pub(super) fn unknown_arguments(&self, event: &Json) -> Vec<String> {
+    /// Lists the unknown values of `event` that come from the configuration, as opposed to the provider.
+    pub(super) fn add_unknown_arguments(&self, event: &mut Json) {
         // A provider has the evaluated configuration, but a finished plan often cannot prove that an argument is set.
         let planned = self.change.filter(|_| self.is_check);
-        let is_argument = |path: &&str| match self.unset {
+        let is_argument = |path: &str| match self.unset {
             Some(unset) if unset.get(path).is_some() => false,
             Some(unset) if unset.is_configured(path) => true,
             _ => planned.is_some_and(|change| change.may_configure(&Vec::from_iter(without_indices(path).split('.')))),
         };
 
-        let mut arguments = Vec::new();
-        for state in PLANNED_STATES {
-            let paths = event["unknown"][state].as_array().into_iter().flatten().filter_map(Json::as_str);
-            arguments.extend(paths.filter(is_argument).map(|path| format!("{state}.{path}")));
+        let arguments = select_unknown(event, |path| is_argument(path) || self.derivation(path).is_some());
+        if !arguments.is_empty() {
+            event["unknown_arguments"] = arguments.into();
         }
-        arguments
+    }
+
+    /// Adds the cause of each unknown value that the provider derives from another argument.
+    pub(super) fn add_derived_causes(&self, event: &mut Json) {
+        for path in select_unknown(event, |path| self.derivation(path).is_some()) {
+            event["unknown_causes"][path] = "derived".into();
+        }
+    }
+
+    /// Returns the argument from which the provider derives the unknown attribute at `path`, if there is one.
+    pub(super) fn derivation(&self, path: &str) -> Option<Derivation> {
+        let unset = self.unset;
+        if unset.is_some_and(|unset| unset.get(path).is_some() || unset.is_configured(path)) {
+            return None;
+        }
+
+        unset
+            .and_then(|unset| unset.derivation(path))
+            .or_else(|| self.change?.find_prefix(path).map(Derivation::Prefix))
     }
 
     /// Prefixes `subject` with its root module, unless the root module is the working directory.
@@ -139,4 +156,14 @@ impl CallContext<'_> {
             _ => subject.to_owned(),
         }
     }
+}
+
+/// Returns the full path of each unknown planned value whose path within its state satisfies `predicate`.
+fn select_unknown(event: &Json, predicate: impl Fn(&str) -> bool) -> Vec<String> {
+    let mut selected = Vec::new();
+    for state in PLANNED_STATES {
+        let paths = event["unknown"][state].as_array().into_iter().flatten().filter_map(Json::as_str);
+        selected.extend(paths.filter(|path| predicate(path)).map(|path| format!("{state}.{path}")));
+    }
+    selected
 }

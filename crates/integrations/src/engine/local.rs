@@ -23,7 +23,7 @@ use super::deferred_log::DeferredLog;
 use super::effect::{HookPosition, ResponseEffect, response_effect};
 use super::label::{Label, ResponseFormatter};
 use super::metadata::MetadataBudget;
-use super::waiting::Waiting;
+use super::waiting::{Waiting, after_failure, ends_at_unknown_value};
 use super::{CheckOptions, EngineOptions, HookCall, Outcome, Recipients, candidates, halt_error, replanned};
 use crate::Hook;
 use crate::configuration::{BlindSpotMode, Configuration, FailMode, Integration, ValueMode};
@@ -179,10 +179,7 @@ impl LocalEngine {
             let waiting = Waiting::of(call, client);
 
             let result = candidates::call_hook(client, call, payload, known).await;
-            let result = match result {
-                Err(failure) if client.integration().is_strict() => waiting.after_failure(call, failure, payload),
-                result => result,
-            };
+            let result = result.or_else(|failure| after_failure(call, failure, client.integration(), payload));
             let blind_spots = match &result {
                 Ok(response) => {
                     // No apply follows a review.
@@ -331,23 +328,20 @@ impl LocalEngine {
             replanned::restore(extended.get_or_insert_with(event), call, change, integration, known);
         }
 
-        let wants_causes = integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset;
-        if let Some(unset) = call.context.unset.filter(|_| wants_causes && call.type_name.is_some()) {
+        if call.type_name.is_some() {
             let event = extended.get_or_insert_with(event);
-            event["unknown_causes"] = unset.causes(event);
+            let wants_causes = integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset;
+            if let Some(unset) = call.context.unset.filter(|_| wants_causes) {
+                event["unknown_causes"] = unset.causes(event);
+            }
+            call.context.add_derived_causes(event);
         }
 
-        // The libraries report these values as blind spots if the hook copies or serializes them.
-        if integration.is_strict() && call.type_name.is_some() {
+        // The engine decides whether the hook really waits, once it knows which values the hook needs.
+        if ends_at_unknown_value(call.hook, integration) {
             let event = extended.get_or_insert_with(event);
-            let arguments = call.context.unknown_arguments(event);
-            let can_wait = Waiting::of(call, client) == Waiting::Possible;
-            if can_wait || !arguments.is_empty() {
-                event["can_wait"] = can_wait.into();
-            }
-            if !arguments.is_empty() {
-                event["unknown_arguments"] = arguments.into();
-            }
+            event["can_wait"] = true.into();
+            call.context.add_unknown_arguments(event);
         }
         if candidates::is_ambiguous(call, integration) {
             extended.get_or_insert_with(event)[candidates::EVENT_FIELD] = true.into();

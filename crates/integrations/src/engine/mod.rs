@@ -39,7 +39,7 @@ use crate::redaction::{KnownSecrets, View};
 use crate::report::{RequestKind, ValueLimits};
 use crate::review::{Findings, Observer};
 use crate::run_state::{HostProcess, RunFolder, Verdict};
-use crate::saved_plan::OpenSchemaEntry;
+use crate::saved_plan::{OpenSchemaEntry, SavedPlan};
 use crate::supervisor::{Endpoint, RemoteEngine};
 use crate::{Hook, HookSubject, HookTiming};
 
@@ -144,10 +144,24 @@ pub(crate) struct HookCall<'a> {
 /// The recipients of a hook call.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Recipients<'a> {
-    /// Integrations whose scope includes this provider address.
-    ForProvider(&'a str),
+    /// Integrations whose scope includes this provider.
+    ForProvider(ScopedProvider<'a>),
     /// Integrations with these names.
     Named(&'a BTreeSet<Arc<str>>),
+}
+
+/// A provider, as a scope selects it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ScopedProvider<'a> {
+    pub(crate) address: &'a str,
+    /// The type of the event's resource, or for a stage, a sample of the provider's types.
+    pub(crate) types: &'a [Arc<str>],
+}
+
+impl ScopedProvider<'_> {
+    pub(crate) fn is_in_scope(self, integration: &Integration) -> bool {
+        integration.is_for(self.address, self.types.iter().map(|name| &**name))
+    }
 }
 
 impl<'a> HookCall<'a> {
@@ -183,7 +197,7 @@ impl<'a> HookCall<'a> {
 
     fn is_in_scope(&self, integration: &Integration) -> bool {
         match self.recipients {
-            Recipients::ForProvider(provider) => integration.is_for(provider),
+            Recipients::ForProvider(provider) => provider.is_in_scope(integration),
             Recipients::Named(names) => names.contains(&integration.name),
         }
     }
@@ -348,6 +362,28 @@ impl Engine {
         local.client(name).is_none_or(|client| client.may_subscribe(hook))
     }
 
+    /// Starts the named integration, unless it is running. A failure is reported with its next event.
+    pub(crate) async fn start(&self, name: &str) {
+        if let Dispatcher::Local(local) = &self.dispatcher
+            && let Some(client) = local.client(name)
+        {
+            let _ = client.start().await;
+        }
+    }
+
+    /// Returns `true` if this process has started the named integration and its filter lists the type.
+    pub(crate) fn filters_for(&self, name: &str, type_name: &str) -> bool {
+        let Dispatcher::Local(local) = &self.dispatcher else { return false };
+        let types = local.client(name).and_then(|client| client.filter_types());
+        types.is_some_and(|types| types.iter().any(|listed| listed == type_name))
+    }
+
+    /// Returns `true` if `plan` has a provider in the integration's scope, or a component that its filter names.
+    pub(crate) fn concerns(&self, plan: &SavedPlan, integration: &Integration) -> bool {
+        let mut types = plan.components.iter().map(|component| &component.resource.type_name);
+        plan.has_resources_in_scope(integration) || types.any(|name| self.filters_for(&integration.name, name))
+    }
+
     /// Reports the types in integrations' filters that their provider does not have.
     ///
     /// `types` must list every type of one or more providers.
@@ -366,17 +402,17 @@ impl Engine {
     }
 
     /// Returns `true` if the report or any integration may need one of `hooks` for this provider.
-    pub(crate) fn may_need_hooks(&self, hooks: &[Hook], provider: &str) -> bool {
+    pub(crate) fn may_need_hooks(&self, hooks: &[Hook], provider: ScopedProvider<'_>) -> bool {
         if self.configuration.report.is_some() {
             return true;
         }
 
-        self.configuration.integrations.iter().filter(|integration| integration.is_for(provider)).any(|integration| {
-            match &integration.hooks {
+        self.configuration.integrations.iter().filter(|integration| provider.is_in_scope(integration)).any(
+            |integration| match &integration.hooks {
                 Some(allowed_hooks) => hooks.iter().any(|hook| allowed_hooks.contains(hook)),
                 None => true,
-            }
-        })
+            },
+        )
     }
 
     /// Calls all subscribed integrations. `params` builds the event for a given view.
@@ -435,7 +471,7 @@ impl Engine {
     }
 
     /// Under `denobridge run`, completes the run's plan stage before the first change. Denies the change if that fails.
-    pub(crate) async fn await_plan_check(&self, provider: &str) -> Outcome {
+    pub(crate) async fn await_plan_check(&self, provider: ScopedProvider<'_>) -> Outcome {
         let Dispatcher::Remote(remote) = &self.dispatcher else { return Outcome::default() };
         match remote.await_plan_check().await {
             Ok(outcome) => outcome,
@@ -457,14 +493,21 @@ impl Engine {
     }
 
     /// Handles an event that cannot be sent. Hard integrations fail closed.
-    pub(crate) fn handle_unsendable(&self, hook: Hook, provider: &str, subject: &str, reason: &Hinted) -> Outcome {
+    pub(crate) fn handle_unsendable(
+        &self,
+        hook: Hook,
+        provider: ScopedProvider<'_>,
+        subject: &str,
+        reason: &Hinted,
+    ) -> Outcome {
         // A request's pre hook and post hook are skipped together.
         let is_skipped = |candidate: &Hook| match hook.subject() {
             HookSubject::Instance => RequestKind::from_hook(*candidate) == RequestKind::from_hook(hook),
             HookSubject::Stage => *candidate == hook,
         };
         let is_recipient = |integration: &Integration| {
-            integration.is_for(provider) && integration.hooks.as_ref().is_none_or(|hooks| hooks.iter().any(is_skipped))
+            provider.is_in_scope(integration)
+                && integration.hooks.as_ref().is_none_or(|hooks| hooks.iter().any(is_skipped))
         };
 
         self.handle_unsendable_for(hook, is_recipient, subject, reason)

@@ -52,7 +52,7 @@ impl Engine {
     }
 
     fn expects_terraform_names(&self, integration: &Integration, package: &str) -> bool {
-        if !integration.is_for(package) || integration.pulumi_names {
+        if !integration.is_for(package, []) || integration.pulumi_names {
             return false;
         }
 

@@ -21,6 +21,18 @@ pub struct UnsetArguments {
     unset: BTreeSet<String>,
     /// The arguments that are provably set. An argument without proof is in neither set.
     configured: BTreeSet<String>,
+    /// The omitted arguments whose value comes from another argument.
+    #[serde(default)]
+    derived: BTreeSet<String>,
+}
+
+/// The source of an omitted argument's value.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Derivation {
+    /// The provider appends a suffix to this argument while it creates the object.
+    Prefix(String),
+    /// The provider merges `tags` and its default tags.
+    Tags,
 }
 
 impl UnsetArguments {
@@ -29,9 +41,7 @@ impl UnsetArguments {
         let mut unknown = BTreeMap::new();
         collect_unknown(planned, &mut Vec::new(), false, &mut unknown);
 
-        // Terraform's legacy plugin SDK declares these results as optional arguments.
-        let is_result = |path: &[&str]| match path {
-            ["id"] => true,
+        let is_derived = |path: &[&str]| match path {
             ["tags_all"] => has_default_tags || !planned.attribute("tags").is_none_or(is_absent),
             [parents @ .., name] => {
                 // The provider generates `name` from `name_prefix`.
@@ -48,8 +58,15 @@ impl UnsetArguments {
             [] => false,
         };
 
-        unknown.retain(|path, is_element| !*is_element && !is_result(path) && is_unset(path));
-        Self { unset: unknown.keys().map(|path| path.join(".")).collect(), configured: BTreeSet::new() }
+        // Terraform's legacy plugin SDK declares `id` as an optional argument.
+        unknown.retain(|path, is_element| !*is_element && path != &["id"] && is_unset(path));
+
+        let mut arguments = Self::default();
+        for path in unknown.keys() {
+            let group = if is_derived(path) { &mut arguments.derived } else { &mut arguments.unset };
+            group.insert(path.join("."));
+        }
+        arguments
     }
 
     /// Records the unknown values of `planned` for whose path `is_configured` returns `true`.
@@ -88,6 +105,12 @@ impl UnsetArguments {
     /// Returns `true` if the configuration sets an entry of an event's `unknown` list.
     pub(crate) fn is_configured(&self, path: &str) -> bool {
         self.configured.contains(&without_indices(path))
+    }
+
+    /// Returns the source of an entry of an event's `unknown` list, if the entry is an omitted argument that has one.
+    pub(crate) fn derivation(&self, path: &str) -> Option<Derivation> {
+        let argument = self.derived.get(&without_indices(path))?;
+        Some(if argument == "tags_all" { Derivation::Tags } else { Derivation::Prefix(format!("{argument}_prefix")) })
     }
 
     /// Returns the `unknown_causes` field for `event`. It names only paths that the event already reveals.
@@ -253,6 +276,7 @@ mod tests {
 
             let unset = UnsetArguments::from_config(&planned, &config, false, |_| true);
             assert_eq!(unset.get("name").is_some(), expected, "{config:?}");
+            assert_eq!(unset.derivation("name"), (!expected).then(|| Derivation::Prefix("name_prefix".into())));
         }
     }
 

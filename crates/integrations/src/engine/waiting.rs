@@ -1,12 +1,13 @@
 //! Decides whether a hook can wait for an unknown value until the apply.
 
 use super::blind_spots::HiddenPaths;
+use super::effect::HookPosition;
 use super::{HookCall, Recheck};
-use crate::Hook;
-use crate::configuration::Integration;
+use crate::configuration::{BlindSpotMode, Integration};
 use crate::process::{Client, Failure};
 use crate::protocol::{Action, HookResult};
 use crate::saved_plan::DeletionOrder;
+use crate::{Hook, HookSubject};
 
 /// Whether the decision about an unknown value can be left to a second call of the same hook.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,25 +33,32 @@ impl Waiting {
             Self::Possible
         }
     }
+}
 
-    /// Turns the error of a hook that read an unknown argument into a wait, because the value may be its cause.
-    pub(super) fn after_failure(
-        self,
-        call: &HookCall<'_>,
-        failure: Failure,
-        payload: &str,
-    ) -> Result<HookResult, Failure> {
-        let Failure::Error { blind_spots, .. } = &failure else { return Err(failure) };
-        if self != Self::Possible {
-            return Err(failure);
-        }
+/// Returns `true` if a hook must end when it reads an unknown value, because the value would leave its check undecided.
+pub(super) fn ends_at_unknown_value(hook: Hook, integration: &Integration) -> bool {
+    let can_block = HookPosition::from_hook(hook) != HookPosition::AfterChange;
+    integration.is_strict() && hook.subject() == HookSubject::Instance && can_block
+}
 
-        let hidden = HiddenPaths::of_event(payload);
-        if !blind_spots.iter().any(|path| hidden.is_unknown_argument(call.context.unset, path)) {
-            return Err(failure);
-        }
-        Ok(HookResult { blind_spots: Some(blind_spots.to_vec()), ..HookResult::pass() })
+/// Turns the error of a hook that read a hidden value into a blind spot, because the value may be its cause.
+pub(super) fn after_failure(
+    call: &HookCall<'_>,
+    failure: Failure,
+    integration: &Integration,
+    payload: &str,
+) -> Result<HookResult, Failure> {
+    let Failure::Error { blind_spots, .. } = &failure else { return Err(failure) };
+
+    // An unset argument only warns, so the change would pass although the hook has not finished.
+    let hidden = HiddenPaths::of_event(payload);
+    let exempt = call.context.unset.filter(|_| integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset);
+    if !ends_at_unknown_value(call.hook, integration)
+        || blind_spots.iter().all(|path| hidden.is_unset_argument(exempt, path))
+    {
+        return Err(failure);
     }
+    Ok(HookResult { blind_spots: Some(blind_spots.to_vec()), ..HookResult::pass() })
 }
 
 /// Returns `true` if this command is certain to call the same hook again before it applies the change.

@@ -136,7 +136,7 @@ impl Hooks {
 
     /// Fails if an integration rejected the plan.
     async fn ensure_plan_approved(&self) -> Result<(), Diagnostics> {
-        let outcome = self.engine.await_plan_check(&self.provider.address).await;
+        let outcome = self.engine.await_plan_check(self.scoped_provider()).await;
         if outcome.denied {
             return Err(outcome.diagnostics);
         }
@@ -214,7 +214,7 @@ impl Hooks {
             hook,
             run: &event.run,
             host: &host,
-            recipients: Recipients::ForProvider(&self.provider.address),
+            recipients: Recipients::ForProvider(self.scoped_provider()),
             number: 0,
             type_name: None,
             id: None,

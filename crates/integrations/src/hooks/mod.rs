@@ -27,7 +27,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 use denobridge_core::hinted::Hinted;
-use denobridge_core::schema::SchemaCatalog;
+use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue};
 use denobridge_hosts::tool::Tool;
 use parking_lot::Mutex;
@@ -35,7 +35,8 @@ use parking_lot::Mutex;
 use crate::Hook;
 use crate::backend::StateSource;
 use crate::ci_commands::escape_diagnostics;
-use crate::engine::{CallContext, Engine, HookCall, Outcome, Recheck, Recipients};
+use crate::configuration::sample_types;
+use crate::engine::{CallContext, Engine, HookCall, Outcome, Recheck, Recipients, ScopedProvider};
 use crate::protocol::{
     Action, DiagnosticMessage, Event, Host, HostKind, InstanceEvent, Operation, Phase, Provider, Run,
 };
@@ -89,6 +90,7 @@ pub struct Hooks {
     has_waited: AtomicBool,
     host: Mutex<Host>,
     schema: OnceLock<SchemaCatalog>,
+    sample_types: OnceLock<Vec<Arc<str>>>,
     components: ComponentCache,
     sequence: AtomicU64,
     stages: Mutex<StageTracker>,
@@ -157,6 +159,7 @@ impl Hooks {
             has_waited: AtomicBool::new(false),
             host: Mutex::new(Host { name, version: None, kind }),
             schema: OnceLock::new(),
+            sample_types: OnceLock::new(),
             components: ComponentCache::default(),
             sequence: AtomicU64::new(0),
             stages: Mutex::default(),
@@ -186,14 +189,20 @@ impl Hooks {
     pub(crate) fn store_schema(&self, catalog: &SchemaCatalog) {
         if !catalog.diagnostics().has_errors() {
             let _ = self.schema.set(catalog.clone());
+            self.sample_types
+                .get_or_init(|| sample_types(SchemaKind::ALL.into_iter().flat_map(|kind| catalog.names(kind))));
         }
+    }
+
+    fn scoped_provider(&self) -> ScopedProvider<'_> {
+        ScopedProvider { address: &self.provider.address, types: self.sample_types.get().map_or(&[], Vec::as_slice) }
     }
 
     /// Returns `true` if destroy plans are needed. Terraform requests them only from providers that declare the
     /// capability.
     #[must_use]
     pub fn wants_plans_of_deletions(&self) -> bool {
-        self.engine.may_need_hooks(&[Hook::PrePlan, Hook::PostPlan], &self.provider.address)
+        self.engine.may_need_hooks(&[Hook::PrePlan, Hook::PostPlan], self.scoped_provider())
     }
 
     async fn call_hook(
@@ -211,7 +220,10 @@ impl Hooks {
             hook,
             run: &run,
             host: &host,
-            recipients: Recipients::ForProvider(&self.provider.address),
+            recipients: Recipients::ForProvider(ScopedProvider {
+                address: &self.provider.address,
+                types: std::slice::from_ref(&subject.resource.type_name),
+            }),
             number: subject.number,
             type_name: Some(&subject.resource.type_name),
             id: subject.resource.id.as_deref(),
@@ -264,8 +276,8 @@ impl Hooks {
 
     /// Reports that a request cannot be sent to integrations. Fails if a hard integration should have checked it.
     fn handle_unsendable(&self, hook: Hook, type_name: &str, reason: &Hinted) -> Result<Diagnostics, Diagnostics> {
-        let Outcome { diagnostics, denied } =
-            self.engine.handle_unsendable(hook, &self.provider.address, type_name, reason);
+        let provider = ScopedProvider { address: &self.provider.address, types: &[type_name.into()] };
+        let Outcome { diagnostics, denied } = self.engine.handle_unsendable(hook, provider, type_name, reason);
         let diagnostics = escape_diagnostics(diagnostics);
         if denied { Err(diagnostics) } else { Ok(diagnostics) }
     }

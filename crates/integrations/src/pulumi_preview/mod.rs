@@ -5,7 +5,7 @@ mod event_log;
 
 use std::collections::{HashMap, HashSet};
 
-use denobridge_hosts::pulumi_preview::{Step, is_provider};
+use denobridge_hosts::pulumi_preview::{Step, is_internal, is_provider};
 use denobridge_hosts::pulumi_state::{Resource, urn_token};
 
 use crate::protocol::Action;
@@ -28,7 +28,7 @@ pub(crate) struct Preview {
     pub(crate) steps: Vec<Step>,
 }
 
-/// The engine's planned change to a resource that a provider manages.
+/// The engine's planned change to a component, or to a resource that a provider manages.
 #[derive(Clone, Debug)]
 pub struct ResourceChange {
     pub urn: String,
@@ -40,6 +40,7 @@ pub struct ResourceChange {
     pub is_import: bool,
     /// Whether the object leaves the state without being destroyed.
     pub is_removal: bool,
+    pub is_component: bool,
     /// The inputs of the provider instance, if the preview has them.
     pub provider_inputs: Option<Properties>,
 }
@@ -56,6 +57,7 @@ impl ResourceChange {
             keys: Vec::new(),
             is_import: false,
             is_removal: false,
+            is_component: false,
             provider_inputs: None,
         }
     }
@@ -96,6 +98,7 @@ impl Preview {
             change.keys = step.replace_reasons.clone().unwrap_or_default();
             change.is_import = step.op == "import";
             change.is_removal = step.op.starts_with("delete") && action == Action::NoOp;
+            change.is_component = step.is_component();
             change.provider_inputs = step.provider_urn().and_then(|urn| providers.get(urn)).cloned();
 
             if action != Action::Create {
@@ -130,7 +133,7 @@ fn decide_actions(steps: &[Step]) -> Result<Vec<(&Step, Action)>, String> {
     let replaced_objects: HashSet<_> = replacements().map(Step::object_key).collect();
 
     let mut actions = Vec::new();
-    for step in steps.iter().filter(|step| step.is_managed_by_provider()) {
+    for step in steps.iter().filter(|step| !is_internal(&step.urn)) {
         let is_retained = step.old_state.as_ref().is_some_and(|old| old.retain_on_delete);
         let action = match step.op.as_str() {
             "same" | "import" => Action::NoOp,

@@ -238,7 +238,8 @@ impl PlanReader<'_> {
         let preview = Preview::from_digest(digest)?;
         let origin = PlanOrigin::for_pulumi(&preview.urn_prefix, Operation::Plan, Purpose::Review);
 
-        if preview.changes.iter().any(|change| change.new.is_some() && change.action != Action::NoOp) {
+        let mut resources = preview.changes.iter().filter(|change| !change.is_component);
+        if resources.any(|change| change.new.is_some() && change.action != Action::NoOp) {
             let message =
                 Hinted::new("the preview omits the defaults that providers fill in, so they were not checked")
                     .or_hint("if a policy depends on a default, use `denobridge run -- pulumi preview`");

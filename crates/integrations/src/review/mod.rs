@@ -232,7 +232,7 @@ fn warn_about_unused_policies(engine: &Engine, plans: &[(SavedPlan, PlanOrigin)]
             .map(Hook::configured)
             .collect();
 
-        let message = if !plans.iter().any(|(plan, _)| plan.is_in_scope(integration)) {
+        let message = if !plans.iter().any(|(plan, _)| engine.concerns(plan, integration)) {
             "no plan has a provider in the integration's scope".to_owned()
         } else if !skipped.is_empty() {
             format!("a finished plan has no events for these hooks: {}", skipped.join(", "))

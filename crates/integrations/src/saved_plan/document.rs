@@ -233,6 +233,7 @@ fn decode_resource(
         former: Vec::new(),
         is_import: diff.importing.is_some(),
         is_removal,
+        is_component: false,
         deletion_order,
         // `decode_changes` fills in the settings if it finds the provider block.
         provider_settings: Arc::new(ProviderSettings::unknown()),

@@ -27,7 +27,8 @@ use denobridge_core::cty::{Path, Value};
 use denobridge_core::schema::Block;
 use serde_json::Value as Json;
 
-use crate::configuration::Integration;
+use crate::configuration::{Integration, sample_types};
+use crate::engine::ScopedProvider;
 use crate::engine::unset_arguments::UnsetArguments;
 use crate::protocol::{Action, Resource};
 use crate::redaction::{ConfiguredNames, KnownSecrets, UnmarkedInputs};
@@ -60,6 +61,8 @@ pub(crate) struct SavedPlan {
     pub(crate) changes: Vec<Arc<InstanceChange>>,
     /// The actions that the apply invokes, each with its configuration as the planned state.
     pub(crate) invocations: Vec<InstanceChange>,
+    /// The changes of Pulumi's components. They are in no total, and reach only the integrations that name their type.
+    pub(crate) components: Vec<InstanceChange>,
     /// Input variables, outputs and data sources, with their sensitivity marks.
     pub(crate) other_values: Vec<Value>,
     /// The outputs and managed resources of the prior state, with their sensitivity marks.
@@ -85,7 +88,32 @@ impl SavedPlan {
     }
 
     pub(crate) fn is_in_scope(&self, integration: &Integration) -> bool {
-        integration.providers.is_empty() || self.providers.iter().any(|provider| integration.is_for(provider))
+        integration.providers.is_empty() || self.providers_in_scope(integration).next().is_some()
+    }
+
+    /// Like [`Self::is_in_scope`], but ignores the packages that have only components.
+    pub(crate) fn has_resources_in_scope(&self, integration: &Integration) -> bool {
+        let has_only_components = |provider: &str| {
+            self.used_types(provider).next().is_none()
+                && self.components.iter().any(|component| *component.resource.provider == *provider)
+        };
+        integration.providers.is_empty() || !self.providers_in_scope(integration).all(|name| has_only_components(name))
+    }
+
+    pub(crate) fn providers_in_scope(&self, integration: &Integration) -> impl Iterator<Item = &Arc<str>> {
+        self.providers
+            .iter()
+            .filter(|provider| integration.is_for(provider, self.used_types(provider).map(|name| &**name)))
+    }
+
+    /// Returns enough types of `provider` to match it against any scope.
+    pub(crate) fn sample_types(&self, provider: &str) -> Vec<Arc<str>> {
+        sample_types(self.used_types(provider))
+    }
+
+    fn used_types(&self, provider: &str) -> impl Iterator<Item = &Arc<str>> {
+        let resources = self.changes.iter().map(Arc::as_ref).chain(&self.invocations).map(|change| &change.resource);
+        resources.filter(move |resource| *resource.provider == *provider).map(|resource| &resource.type_name)
     }
 }
 
@@ -147,6 +175,7 @@ pub(crate) struct InstanceChange {
     pub(crate) is_import: bool,
     /// Whether the object leaves the state without being destroyed. The action is then `no-op`.
     pub(crate) is_removal: bool,
+    pub(crate) is_component: bool,
     pub(crate) provider_settings: Arc<ProviderSettings>,
 }
 
@@ -184,6 +213,26 @@ impl InstanceChange {
             // A plan's configuration omits `dynamic` blocks.
             None => value.is_known() || self.block.blocks.iter().any(|block| *block.name == **name),
         }
+    }
+
+    /// Returns the name of the prefix from which the provider may generate the attribute `name`.
+    pub(crate) fn find_prefix(&self, name: &str) -> Option<String> {
+        let is_omitted = !self.may_configure(&[name]);
+        if !is_omitted && !self.block.attribute(name)?.computed {
+            return None;
+        }
+
+        let is_set = |prefix: &String| match self.proposed.attribute(prefix).and_then(Value::as_str) {
+            Some(text) => !text.is_empty(),
+            None => is_omitted && self.may_configure(&[prefix]),
+        };
+
+        // Other Pulumi plugins have names such as `namePrefix`.
+        [format!("{name}_prefix"), format!("{name}Prefix")].into_iter().find(is_set)
+    }
+
+    pub(crate) fn scoped_provider(&self) -> ScopedProvider<'_> {
+        ScopedProvider { address: &self.resource.provider, types: std::slice::from_ref(&self.resource.type_name) }
     }
 
     /// Returns the URN or the Terraform address.

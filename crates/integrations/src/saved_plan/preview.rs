@@ -46,6 +46,9 @@ pub struct PreviewStep {
     pub is_import: bool,
     /// Whether the object leaves the state without being destroyed.
     pub is_removal: bool,
+    /// Whether the resource is a component, whose states hold only its inputs.
+    #[serde(default)]
+    pub is_component: bool,
     /// The settings of the provider instance.
     pub provider_settings: PreviewState,
     /// Whether the plugin sends events during an update, and refuses the steps that the checked preview lacks.
@@ -106,11 +109,11 @@ impl PreviewState {
 
 impl From<Vec<PreviewStep>> for SavedPlan {
     fn from(steps: Vec<PreviewStep>) -> Self {
-        Self {
-            providers: steps.iter().map(|step| Arc::clone(&step.provider)).collect(),
-            changes: steps.into_iter().map(|step| Arc::new(step.into())).collect(),
-            ..Self::default()
-        }
+        let providers = steps.iter().map(|step| Arc::clone(&step.provider)).collect();
+        let (components, changes): (Vec<_>, Vec<_>) =
+            steps.into_iter().map(InstanceChange::from).partition(|change| change.is_component);
+
+        Self { providers, changes: changes.into_iter().map(Arc::new).collect(), components, ..Self::default() }
     }
 }
 
@@ -132,6 +135,7 @@ impl From<PreviewStep> for InstanceChange {
                 .map(|(token, name)| PreviousAddress { address: format!("{token} {name}").into(), name: name.into() }),
             is_import: step.is_import,
             is_removal: step.is_removal,
+            is_component: step.is_component,
             provider_settings: Arc::new(ProviderSettings::new(step.provider_settings.decode(&Type::Dynamic))),
             resource: Resource {
                 name: Some(name.into()),

@@ -183,7 +183,7 @@ impl DocumentFilter<'_> {
 
     fn resources(&self, resources: &Json, path: &str, filter: impl Fn(&Json, &str) -> Json) -> Json {
         items(resources)
-            .filter(|resource| self.integration.is_for(text(&resource["provider_name"])))
+            .filter(|resource| self.integration.is_for(text(&resource["provider_name"]), resource["type"].as_str()))
             .enumerate()
             .map(|(index, resource)| filter(resource, &format!("{path}[{index}]")))
             .collect()
@@ -356,7 +356,7 @@ impl DocumentFilter<'_> {
 
     fn preview(&self, document: &Json) -> Json {
         let is_in_scope = |step: &&Json| match self.changes.get(text(&step["urn"])) {
-            Some(change) => self.integration.is_for(&change.resource.provider),
+            Some(change) => change.scoped_provider().is_in_scope(self.integration),
             None => self.integration.providers.is_empty(),
         };
         let steps = items(&document["steps"]).filter(is_in_scope).enumerate();

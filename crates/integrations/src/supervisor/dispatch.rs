@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 use super::json_output::ReportedAddress;
 use super::stages::StageTracker;
 use super::wire::HookRequest;
-use crate::engine::{CallContext, Engine, HookCall, Label, Outcome, Recipients};
+use crate::engine::{CallContext, Engine, HookCall, Label, Outcome, Recipients, ScopedProvider};
 use crate::protocol::{AddressSource, Run};
 use crate::redaction::{KnownSecrets, View};
 
@@ -33,7 +33,10 @@ pub(super) async fn dispatch_event(
         hook: request.hook,
         run: &request.run,
         host: &request.host,
-        recipients: Recipients::ForProvider(&request.provider),
+        recipients: Recipients::ForProvider(ScopedProvider {
+            address: &request.provider,
+            types: request.type_name.as_slice(),
+        }),
         number: request.number,
         type_name: request.type_name.as_deref(),
         id: request.resource_id.as_deref(),

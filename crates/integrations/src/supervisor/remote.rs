@@ -23,7 +23,7 @@ use super::wire::{
     ProviderHello, ServerMessage, StageRequest, encode_line, secret_batches,
 };
 use crate::configuration::Configuration;
-use crate::engine::{HookCall, Outcome, Recipients};
+use crate::engine::{HookCall, Outcome, Recipients, ScopedProvider};
 use crate::process::{Framing, Segment};
 use crate::protocol::{Counts, HostKind};
 use crate::redaction::{KnownSecrets, View};
@@ -96,7 +96,7 @@ impl RemoteEngine {
                 hook: call.hook,
                 run: call.run.clone(),
                 host: call.host.clone(),
-                provider: provider_address(call),
+                provider: scoped_provider(call).address.into(),
                 number: call.number,
                 type_name: call.type_name.map(Into::into),
                 resource_id: call.id.map(str::to_owned),
@@ -154,7 +154,8 @@ impl RemoteEngine {
                 hook: call.hook,
                 run: call.run.clone(),
                 host: call.host.clone(),
-                provider: provider_address(call),
+                provider: scoped_provider(call).address.into(),
+                sample_types: scoped_provider(call).types.to_vec(),
                 counts,
                 is_test: self.is_test,
                 unit: call.context.unit.cloned().unwrap_or_default(),
@@ -296,10 +297,10 @@ fn timeout_error(message: String) -> Hinted {
     Hinted::new(message).or_hint(format!("set {PATIENCE} to a larger number of seconds"))
 }
 
-fn provider_address(call: &HookCall<'_>) -> Arc<str> {
+fn scoped_provider<'a>(call: &HookCall<'a>) -> ScopedProvider<'a> {
     match call.recipients {
-        Recipients::ForProvider(provider) => provider.into(),
-        Recipients::Named(_) => Arc::default(),
+        Recipients::ForProvider(provider) => provider,
+        Recipients::Named(_) => ScopedProvider { address: "", types: &[] },
     }
 }
 

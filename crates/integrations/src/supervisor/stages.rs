@@ -212,7 +212,7 @@ impl StageTracker {
         if peer.connection != Peer::SAVED_PLAN {
             host.connections.insert(peer.connection);
             for integration in &self.engine.configuration().integrations {
-                if integration.is_for(provider) {
+                if stage.is_in_scope(integration) {
                     host.matched.insert(Arc::clone(&integration.name));
                 }
             }
@@ -316,7 +316,7 @@ impl StageTracker {
         let integrations = &self.engine.configuration().integrations;
         let recipients: BTreeSet<Arc<str>> = integrations
             .iter()
-            .filter(|integration| integration.is_for(&stage.provider) && !started.notified.contains(&integration.name))
+            .filter(|integration| stage.is_in_scope(integration) && !started.notified.contains(&integration.name))
             .map(|integration| Arc::clone(&integration.name))
             .collect();
 
@@ -371,15 +371,16 @@ impl StageTracker {
         if let Some(host) = by_process.get_mut(host)
             && let Some(progress) = &mut host.plan
         {
-            progress.saved = Some(plan);
-
             // An integration that checks the plan is enforced even if no provider in its scope is wrapped.
-            for name in &progress.started.notified {
-                if PLAN_CHECK_HOOKS.iter().any(|hook| self.engine.subscribes(name, *hook)) {
+            for integration in &self.engine.configuration().integrations {
+                let name = &integration.name;
+                let checks_plan = PLAN_CHECK_HOOKS.iter().any(|hook| self.engine.subscribes(name, *hook));
+                if checks_plan && progress.started.notified.contains(name) && self.engine.concerns(&plan, integration) {
                     host.matched.insert(Arc::clone(name));
                 }
             }
 
+            progress.saved = Some(plan);
             self.complete_plan(host, denied).await;
         }
 
@@ -599,6 +600,7 @@ mod tests {
         let Some((hook, crate::protocol::Event::Stage(StageEvent { run, .. }))) = sampled else { panic!("no sample") };
         let host = Host { name: name.to_owned(), version: None, kind: HostKind::Terraform };
         StageRequest {
+            sample_types: Vec::new(),
             id: 1,
             hook,
             run,

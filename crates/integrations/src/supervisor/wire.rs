@@ -15,8 +15,8 @@ use serde_json::Value as Json;
 
 use crate::Hook;
 use crate::configuration::{Configuration, DynamicMode, FailMode, Integration};
-use crate::engine::Outcome;
 use crate::engine::unset_arguments::UnsetArguments;
+use crate::engine::{Outcome, ScopedProvider};
 use crate::protocol::{Action, Counts, Host, Run};
 use crate::redaction::{KnownSecrets, SecretEntry};
 use crate::unit::Unit;
@@ -155,6 +155,9 @@ pub(super) struct StageRequest {
     pub(super) run: Run,
     pub(super) host: Host,
     pub(super) provider: Arc<str>,
+    /// Some types of the provider, by which a scope can include it. Older providers omit them.
+    #[serde(default)]
+    pub(super) sample_types: Vec<Arc<str>>,
     /// The provider's totals, at the end of a stage.
     pub(super) counts: Option<Counts>,
     /// Whether the host runs `terraform test`, which can plan and apply repeatedly.
@@ -162,6 +165,12 @@ pub(super) struct StageRequest {
     /// The provider's root module or project. Older providers omit this field.
     #[serde(default)]
     pub(super) unit: Unit,
+}
+
+impl StageRequest {
+    pub(super) fn is_in_scope(&self, integration: &Integration) -> bool {
+        ScopedProvider { address: &self.provider, types: &self.sample_types }.is_in_scope(integration)
+    }
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]

@@ -39,10 +39,6 @@ impl UntrustedFile {
 
     /// Returns `provider`, which refuses to write if a hard integration's scope includes `address`.
     pub(crate) fn guard(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
-        if self.configuration.as_ref().is_some_and(|configuration| !configuration.enforces(address)) {
-            return provider;
-        }
-
         let path = &self.path;
         let message = format!(
             "{path} has a policy for this provider, but a discovered file needs your consent to start programs."
@@ -52,13 +48,26 @@ impl UntrustedFile {
         );
         let refusal = Diagnostic::error("A policy has not checked this change", Hinted::new(message).or_hint(hint));
 
-        Arc::new(Layered(RefuseWrites { inner: provider, refusal: refusal.into() }))
+        Arc::new(Layered(RefuseWrites {
+            inner: provider,
+            address: address.to_owned(),
+            configuration: self.configuration.clone(),
+            refusal: refusal.into(),
+        }))
     }
 }
 
 struct RefuseWrites {
     inner: Arc<dyn Provider>,
+    address: String,
+    configuration: Option<Configuration>,
     refusal: Diagnostics,
+}
+
+impl RefuseWrites {
+    fn refuses(&self, type_name: &str) -> bool {
+        self.configuration.as_ref().is_none_or(|configuration| configuration.enforces(&self.address, type_name))
+    }
 }
 
 #[async_trait]
@@ -73,14 +82,26 @@ impl Layer for RefuseWrites {
 
     async fn apply_resource_change(
         &self,
-        _: &Call,
-        _: ApplyResourceChangeRequest,
+        call: &Call,
+        request: ApplyResourceChangeRequest,
     ) -> Result<ApplyResourceChangeResponse, CallError> {
+        if !self.refuses(&request.type_name) {
+            return self.inner.apply_resource_change(call, request).await;
+        }
+
         // Without a new state, the host retains the prior one.
         Ok(ApplyResourceChangeResponse { diagnostics: self.refusal.clone(), ..Default::default() })
     }
 
-    async fn invoke_action(&self, _: &Call, _: InvokeActionRequest) -> Result<InvokeActionResponse, CallError> {
+    async fn invoke_action(
+        &self,
+        call: &Call,
+        request: InvokeActionRequest,
+    ) -> Result<InvokeActionResponse, CallError> {
+        if !self.refuses(&request.type_name) {
+            return self.inner.invoke_action(call, request).await;
+        }
+
         let completed = InvokeActionEvent::Completed(self.refusal.clone());
         Ok(InvokeActionResponse { events: futures::stream::iter([completed]).boxed() })
     }

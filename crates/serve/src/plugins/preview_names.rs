@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use denobridge_core::Call;
 use denobridge_core::cty::{Marks, Type, Value, json};
-use denobridge_integrations::pulumi_preview::{PreviewState, PreviewStep, Properties, ResourceChange, UnsetArguments};
+use denobridge_integrations::pulumi_preview::{
+    PreviewState, PreviewStep, Properties, ResourceChange, ResourceState, UnsetArguments,
+};
 use denobridge_package_support::identity::{PluginIdentity, VERSION};
 use denobridge_pulumi::property_value::PropertyValue;
 use denobridge_pulumi::property_value::json::{decode, encode_value};
@@ -90,6 +92,9 @@ pub fn to_preview_steps(changes: &[ResourceChange], packages: &[&NamedPackage]) 
 }
 
 fn to_preview_step(change: &ResourceChange, packages: &[&NamedPackage]) -> Result<Option<PreviewStep>, String> {
+    if change.is_component {
+        return Ok(Some(convert_component(change)));
+    }
     let candidates = || packages.iter().filter(|package| package.serves(change));
 
     for package in candidates() {
@@ -192,6 +197,22 @@ fn convert_native_change(change: &ResourceChange) -> PreviewStep {
     }
 }
 
+/// Converts the change of a component. Empty inputs are unknown, because a component need not pass them to Pulumi.
+fn convert_component(change: &ResourceChange) -> PreviewStep {
+    let convert = |state: &Option<ResourceState>| match state.as_ref().map(preview_states::inputs) {
+        None => PreviewState::default(),
+        Some(inputs) if inputs.is_empty() => PreviewState::from(&Value::unknown(Type::Dynamic)),
+        Some(inputs) => PreviewState::from(&to_dynamic_value(&inputs.into())),
+    };
+
+    PreviewStep {
+        prior: convert(&change.old),
+        proposed: convert(&change.new),
+        planned: convert(&change.new),
+        ..bare_step(change)
+    }
+}
+
 /// Returns the step of a change, with Pulumi's names and without states.
 fn bare_step(change: &ResourceChange) -> PreviewStep {
     PreviewStep {
@@ -209,6 +230,7 @@ fn bare_step(change: &ResourceChange) -> PreviewStep {
         previous_urn: change.old.as_ref().map(|old| old.urn.clone()).filter(|urn| *urn != change.urn),
         is_import: change.is_import,
         is_removal: change.is_removal,
+        is_component: change.is_component,
         provider_settings: convert_settings(change, None),
         is_guarded: false,
     }

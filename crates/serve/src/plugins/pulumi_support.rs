@@ -23,7 +23,7 @@ impl PulumiSupport for RecordedPackages {
 
         // Read the records on every call, because an update can use a package that its preview did not.
         for record in PackageRecord::read_all(dir).map_err(|error| error.to_string())? {
-            let is_used = changes.iter().any(|change| change.package() == record.name);
+            let is_used = changes.iter().any(|change| !change.is_component && change.package() == record.name);
             if is_used && loaded.iter().all(|(earlier, _)| earlier.key() != record.key()) {
                 let package = record.load().await?;
                 loaded.push((record, package));
@@ -43,7 +43,7 @@ struct Forwarder(mpsc::Sender<AnalyzerRequest>);
 
 #[async_trait]
 impl Policy for Forwarder {
-    async fn check(&self, urn: String, inputs: Properties, provider_inputs: Properties) -> Result<(), String> {
+    async fn check(&self, urn: String, inputs: Properties, provider_inputs: Option<Properties>) -> Result<(), String> {
         let resource = AnalyzedResource { urn, inputs, provider_inputs };
         let (reply, result) = oneshot::channel();
 

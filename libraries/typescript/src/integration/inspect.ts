@@ -23,10 +23,11 @@ export type Inspection =
     status: "unknown" | "redacted" | "unset";
     value?: undefined;
     /**
-     * Whether the configuration sets an `unknown` argument. Absent without
-     * proof, or with a `blind_spots` setting other than the default.
+     * Whether the configuration sets an `unknown` argument, omits it, or sets
+     * another from which it is `derived`, such as `name_prefix`. Absent without
+     * proof. Only `derived` is reported with any `blind_spots` setting.
      */
-    cause?: "unset" | "configured";
+    cause?: "unset" | "configured" | "derived";
   };
 
 /**
@@ -71,8 +72,8 @@ function findCause(event: InstanceEvent, steps: Step[]): Inspection["cause"] {
     const listed = parsePath(path);
     if (listed.some((step, index) => step !== steps[index])) continue;
 
-    // A configured value can lack a field, but an unset value lacks all fields.
-    if (cause === "unset" || listed.length === steps.length) return cause;
+    // A configured value can lack a field. The other causes apply to all fields.
+    if (cause !== "configured" || listed.length === steps.length) return cause;
   }
 }
 

@@ -197,7 +197,7 @@ export class Integration {
 
       // The hook would mistake the value for a missing one, and could deny it or
       // add it to a total.
-      if (canWait && hidden.isArgument && read === "direct" && !hasReturned) {
+      if (canWait && hidden.isAwaited && read === "direct" && !hasReturned) {
         interruption ??= new Error("Waiting for a value");
         throw interruption;
       }
@@ -268,6 +268,7 @@ export class Integration {
 
     const connection = new Connection(openStdout(), handler, {
       cancelMethod: "cancel",
+      startsNewLine: true,
     });
     await connection.run(readStdin());
 
@@ -291,16 +292,9 @@ function explainError(error: unknown, reads: Set<Hidden>): unknown {
   const paths = Array.from(reads, ({ path, reason }) => `${path} is ${reason}`);
   const note = ` (${paths.join(", ")})`;
 
-  // The host can call the hook again once an unknown argument is known.
-  if ([...reads].some(({ isArgument }) => isArgument)) {
-    const data = { blind_spots: Array.from(reads, ({ path }) => path) };
-    return new RpcError(code.internalError, getMessage(error) + note, data);
-  }
-
-  // Preserve the error's class and code, unless its message is read-only.
-  const isAmended = error instanceof Error &&
-    Reflect.set(error, "message", error.message + note);
-  return isAmended ? error : new Error(getMessage(error) + note);
+  // The host then waits for those values, or reports the check as undecided.
+  const data = { blind_spots: Array.from(reads, ({ path }) => path) };
+  return new RpcError(code.internalError, getMessage(error) + note, data);
 }
 
 /**
@@ -332,7 +326,7 @@ function indexHooksByMethod(hooks: Hooks): Map<string, Hook> {
  *   name: "naming",
  *   hooks: {
  *     prePlan({ resource, proposed_state }) {
- *       if (proposed_state && !/^[a-z-]+$/.test(String(proposed_state.name))) {
+ *       if (/[A-Z]/.test(String(proposed_state?.name))) {
  *         return fail(`${resource.type} must have a lowercase name`);
  *       }
  *     },

@@ -109,12 +109,12 @@ export interface InstanceEvent {
   /** The dotted paths of unknown values, keyed by state field name. */
   unknown: Record<string, string[]>;
   /** The proven causes of unknown values, by full path. Read with `inspect`. */
-  unknown_causes?: Record<string, "unset" | "configured">;
+  unknown_causes?: Record<string, "unset" | "configured" | "derived">;
   /** The full paths of the unknown values that the configuration sets. */
   unknown_arguments?: string[];
   /**
-   * Whether the hook can be called again once those values are known. Reading
-   * one by name then ends this call.
+   * Whether reading an unknown value by name ends this call. The host then
+   * calls the hook again once the value is known, or reports it as undecided.
    */
   can_wait?: boolean;
   /**

@@ -20,6 +20,8 @@ export interface Hidden {
   reason: "unknown" | "redacted";
   /** Whether the value is an unknown argument, which a copy reads too. */
   isArgument?: boolean;
+  /** Whether a hook cannot decide until the value is known. */
+  isAwaited?: boolean;
 }
 
 /** A value that is hidden, or that contains a hidden value. */
@@ -56,6 +58,7 @@ export function indexHiddenPaths(event: unknown): PathNode {
 function buildIndex(event: Record<string, unknown>): PathNode {
   const root: PathNode = { children: new Map() };
   const unknownArguments = new Set(event.unknown_arguments as string[]);
+  const causes = toRecord(event.unknown_causes);
 
   // Redaction comes last and takes precedence, because it outlasts the plan.
   for (const reason of ["unknown", "redacted"] as const) {
@@ -65,8 +68,15 @@ function buildIndex(event: Record<string, unknown>): PathNode {
       for (const path of paths as string[]) {
         const separator = path === "" || path.startsWith("[") ? "" : ".";
         const fullPath = state + separator + path;
-        const isArgument = unknownArguments.has(fullPath);
-        insert(root, { path: fullPath, reason, isArgument });
+        const isListed = unknownArguments.has(fullPath);
+        const cause = causes[fullPath];
+
+        insert(root, {
+          path: fullPath,
+          reason,
+          isArgument: isListed && cause !== "derived",
+          isAwaited: isListed || (reason === "unknown" && cause !== "unset"),
+        });
       }
     }
   }
@@ -76,7 +86,11 @@ function buildIndex(event: Record<string, unknown>): PathNode {
   if (run.plan_file && run.root_module === null) {
     for (const field of ["root_module", "workspace"]) {
       if (!run[field]) {
-        insert(root, { path: `run.${field}`, reason: "unknown" });
+        insert(root, {
+          path: `run.${field}`,
+          reason: "unknown",
+          isAwaited: true,
+        });
       }
     }
   }

@@ -98,6 +98,8 @@ export interface ConnectionOptions {
   sendsFrames?: boolean;
   /** The cancellation method. Defaults to {@linkcode CANCEL}. */
   cancelMethod?: string;
+  /** Writes a line break before each message, to end any stray output. */
+  startsNewLine?: boolean;
 }
 
 /** The notification that cancels a request by its `id`. */
@@ -227,7 +229,8 @@ export class Connection {
 
   /** Writes a raw line. */
   async sendLine(line: string): Promise<void> {
-    await this.#writer.write(encoder.encode(`${line}\n`));
+    const start = this.#options.startsNewLine ? "\n" : "";
+    await this.#writer.write(encoder.encode(`${start}${line}\n`));
   }
 
   /** Handles one request, notification or response. */

@@ -95,7 +95,11 @@ export class IntegrationUnderTest implements AsyncDisposable {
     }
 
     const params = completeEvent(hook, ++this.#seq, event);
-    const response = await this.#call(methods[hook], params, signal);
+    const response = await this.#callHook(
+      hook,
+      params as InstanceEvent,
+      signal,
+    );
 
     const { status } = response as Partial<Result>;
     if (status !== "pass" && status !== "warn" && status !== "fail") {
@@ -104,17 +108,48 @@ export class IntegrationUnderTest implements AsyncDisposable {
     return this.#decide(hook, params as InstanceEvent, response as Result);
   }
 
+  /** Calls a hook, which ends at a value that would leave it undecided. */
+  async #callHook(
+    hook: Hook,
+    event: InstanceEvent,
+    signal: AbortSignal,
+  ): Promise<unknown> {
+    const canBlock = "resource" in event && !AFTER_CHANGE.includes(hook);
+    if (!canBlock || this.#options.blind_spots === "warn") {
+      return await this.#call(methods[hook], event, signal);
+    }
+
+    const params = { can_wait: true, ...event };
+    if (this.#options.blind_spots === "undecided") {
+      const causes = Object.entries(event.unknown_causes ?? {});
+      const derived = causes.filter(([, cause]) => cause === "derived");
+      params.unknown_causes = Object.fromEntries(derived);
+    }
+
+    try {
+      const result = await this.#call(methods[hook], params, signal) as Result;
+      if (!("can_wait" in event)) delete result.used_unknown;
+      return result;
+    } catch (error) {
+      const paths = (error as { data?: Partial<Result> })?.data?.blind_spots;
+      if (!paths?.some((path) => !this.#isExempt(event, path))) throw error;
+      return { status: "pass", blind_spots: paths };
+    }
+  }
+
+  /** Whether a read of `path` only causes a warning. */
+  #isExempt(event: InstanceEvent, path: string): boolean {
+    const { blind_spots: mode = "undecided-unless-unset" } = this.#options;
+    const isUnset = event.unknown_causes?.[path] === "unset";
+    return mode === "warn" || (mode !== "undecided" && isUnset);
+  }
+
   /** Applies the `blind_spots` setting to a result. */
   #decide(hook: Hook, event: InstanceEvent, result: Result): Verdict {
     if (!result.blind_spots?.length) return result;
 
-    const { blind_spots: mode = "undecided-unless-unset" } = this.#options;
-    const isExempt = (path: string): boolean =>
-      mode === "warn" ||
-      (mode !== "undecided" && event.unknown_causes?.[path] === "unset");
-
     // A warning leaves the verdict equal to the result that the hook returned.
-    if (result.blind_spots.every(isExempt)) {
+    if (result.blind_spots.every((path) => this.#isExempt(event, path))) {
       const descriptor = { enumerable: false };
       return Object.defineProperty(result, "blind_spots", descriptor);
     }

@@ -133,10 +133,13 @@ pub(super) fn current_change(
 ) -> ResourceChange {
     let mut change = match previewed {
         Some(change) => change.clone(),
-        None => ResourceChange::new(resource.urn.clone(), Action::Create),
+        None => ResourceChange {
+            is_component: resource.provider_inputs.is_none(),
+            ..ResourceChange::new(resource.urn.clone(), Action::Create)
+        },
     };
     change.is_removal = false;
-    change.provider_inputs = Some(resource.provider_inputs.clone());
+    change.provider_inputs.clone_from(&resource.provider_inputs);
 
     if has_new_inputs {
         let state = change.new.get_or_insert_default();

@@ -30,5 +30,6 @@ pub struct AnalyzerRequest {
 pub struct AnalyzedResource {
     pub urn: String,
     pub inputs: Properties,
-    pub provider_inputs: Properties,
+    /// `None` for a component.
+    pub provider_inputs: Option<Properties>,
 }

@@ -122,7 +122,7 @@ fn previewed_steps(preview: &Preview, has_checked_totals: bool) -> PreviewedStep
     let urn_prefix = preview.urn_prefix.clone();
     let mut steps = PreviewedSteps { urn_prefix, has_checked_totals, ..PreviewedSteps::default() };
 
-    for change in &preview.changes {
+    for change in preview.changes.iter().filter(|change| !change.is_component) {
         if matches!(change.action, Action::Create | Action::Replace) {
             steps.created.insert(change.urn.clone());
         }
@@ -164,11 +164,12 @@ impl Update<'_> {
         let pulumi = runner.pulumi;
         let includes_settings = runner.policy.includes_provider_settings;
         let check = async |resource: &AnalyzedResource, earlier: Option<&AnalyzedResource>| {
-            // Treat a resource that did not appear in the preview as an unpreviewed creation.
+            // Treat a resource that did not appear in the preview as an unpreviewed creation. No total has components.
             let previewed = previewed.get(&resource.urn).copied();
             if let Some(limits) = &self.limits
                 && earlier.is_none()
                 && previewed.is_none()
+                && resource.provider_inputs.is_some()
             {
                 limits.ensure_allowed(&resource.urn, Action::Create)?;
             }

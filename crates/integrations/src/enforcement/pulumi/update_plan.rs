@@ -39,8 +39,9 @@ pub(super) fn reason(steps: &[PreviewStep], has_analyzer: bool) -> Option<String
         return Some("this version of Pulumi cannot load denobridge's policy pack".to_owned());
     }
 
+    let mut resources = steps.iter().filter(|step| !step.is_component);
     let unguarded_step =
-        steps.iter().find(|step| !step.is_guarded && !matches!(step.action, Action::Create | Action::Delete))?;
+        resources.find(|step| !step.is_guarded && !matches!(step.action, Action::Create | Action::Delete))?;
     Some(format!("nothing else keeps the provider {} from deleting a resource unchecked", unguarded_step.provider))
 }
 

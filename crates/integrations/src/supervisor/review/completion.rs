@@ -64,7 +64,7 @@ fn group_recipients(engine: &Engine, plans: &[&SavedPlan], recipients: &NameSet)
         }
 
         let audience = Audience {
-            providers: providers().filter(|provider| integration.is_for(provider)).collect(),
+            providers: plans.iter().flat_map(|plan| plan.providers_in_scope(integration)).cloned().collect(),
             includes_plan: integration.includes(Inclusion::Plan),
         };
         groups.entry(audience).or_default().insert(Arc::clone(&integration.name));

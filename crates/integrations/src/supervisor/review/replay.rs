@@ -147,6 +147,7 @@ impl<'a> PlanReplay<'a> {
                     run: self.run.clone(),
                     host: self.origin.host.clone(),
                     provider: Arc::clone(provider),
+                    sample_types: self.plan.sample_types(provider),
                     counts: None,
                     is_test: false,
                     unit: self.plan.unit.clone(),
@@ -180,6 +181,17 @@ impl<'a> PlanReplay<'a> {
             }
         }
 
+        if !self.plan.components.is_empty() {
+            // Only a running integration has declared its filter.
+            let integrations = self.engine.configuration().integrations.iter();
+            for integration in integrations.filter(|integration| self.plan.is_in_scope(integration)) {
+                self.engine.start(&integration.name).await;
+            }
+
+            let named = self.plan.components.iter().filter(|component| !self.select(component, |_| true).is_empty());
+            checks.extend(named.map(|component| self.check_planned_change(component, Vec::new())));
+        }
+
         diagnostics.extend(run_concurrently(checks).await);
         diagnostics
     }
@@ -191,12 +203,12 @@ impl<'a> PlanReplay<'a> {
         }
 
         // A resource that only leaves the state is sent just to the integrations that set `include = ["removals"]`.
-        let removal_recipients;
-        let recipients = if change.is_removal {
-            removal_recipients = self.select(change, |integration| integration.includes(Inclusion::Removals));
-            Recipients::Named(&removal_recipients)
+        let names;
+        let recipients = if change.is_removal || change.is_component {
+            names = self.select(change, |integration| !change.is_removal || integration.includes(Inclusion::Removals));
+            Recipients::Named(&names)
         } else {
-            Recipients::ForProvider(&change.resource.provider)
+            Recipients::ForProvider(change.scoped_provider())
         };
 
         let known = change.scoped_secrets(self.engine.known_secrets());
@@ -228,7 +240,7 @@ impl<'a> PlanReplay<'a> {
         let mut diagnostics = self.start_apply_stage().await;
 
         let mut checks = Vec::new();
-        for change in &self.plan.changes {
+        for change in self.plan.changes.iter().map(Arc::as_ref).chain(&self.plan.components) {
             for action in applied_actions(change) {
                 checks.push(self.send_early_event(Hook::PreApply, Some(*action), change));
             }
@@ -303,6 +315,7 @@ impl<'a> PlanReplay<'a> {
     /// Returns `true` if this command applies `change` through a provider that sends its own events.
     fn provider_sends_events(&self, change: &InstanceChange) -> bool {
         self.origin.purpose == Purpose::Apply
+            && !change.is_component
             && self.origin.participants.iter().any(|address| names_provider(address, &change.resource.provider))
     }
 
@@ -348,15 +361,19 @@ impl<'a> PlanReplay<'a> {
         action == Action::Delete && (may_overwrite || !checks_plan)
     }
 
-    /// Returns the integrations in the scope of `change` that satisfy `condition`.
+    /// Returns the integrations that satisfy `condition`, and whose scope includes `change`. Only a filter selects a component.
     fn select(&self, change: &InstanceChange, condition: impl Fn(&Integration) -> bool) -> BTreeSet<Arc<str>> {
-        self.engine
-            .configuration()
-            .integrations
-            .iter()
-            .filter(|integration| integration.is_for(&change.resource.provider) && condition(integration))
-            .map(|integration| Arc::clone(&integration.name))
-            .collect()
+        let is_concerned = |integration: &Integration| {
+            if change.is_component {
+                self.engine.filters_for(&integration.name, &change.resource.type_name)
+            } else {
+                change.scoped_provider().is_in_scope(integration)
+            }
+        };
+
+        let integrations = self.engine.configuration().integrations.iter();
+        let selected = integrations.filter(|integration| is_concerned(integration) && condition(integration));
+        selected.map(|integration| Arc::clone(&integration.name)).collect()
     }
 
     pub(super) fn stage_event(&self) -> StageEvent {

@@ -121,7 +121,11 @@ impl CommandLine {
         if global_flags.iter().any(|flag| flag.is_help() && flag.value.is_none()) {
             return None;
         }
-        let (subcommand, rest) = rest.split_first()?;
+        let Some((subcommand, rest)) = rest.split_first() else {
+            // The variable can supply the subcommand too.
+            let words = [arguments, &shlex::split(&variable("TF_CLI_ARGS")?)?].concat();
+            return Self::parse(&words, (|_| None) as fn(&str) -> Option<String>);
+        };
 
         // Terraform inserts these variables after the subcommand, in this order. The last value of a flag wins.
         let env_vars = [format!("TF_CLI_ARGS_{subcommand}"), "TF_CLI_ARGS".to_owned()];
@@ -258,6 +262,14 @@ mod tests {
             let parsed = parse(line).unwrap();
             assert_eq!((parsed.chdir.as_deref(), &*parsed.subcommand), (expected, "plan"), "{line}");
         }
+    }
+
+    #[test]
+    fn variable_can_supply_the_subcommand() {
+        let parse_with = |text: &str| CommandLine::parse(&[], |name| (name == "TF_CLI_ARGS").then(|| text.to_owned()));
+
+        assert_eq!(parse_with("apply -auto-approve").unwrap().subcommand, "apply");
+        assert!(parse_with("-no-color").is_none());
     }
 
     #[test]

@@ -169,7 +169,13 @@ impl Assessment<'_> {
     /// Returns `true` if a second check cannot know the value, so that waiting would only stop the apply halfway.
     fn stays_unknown(&self, path: &str) -> bool {
         let has_final_inputs = self.call.context.change.is_some_and(|change| change.proposed.is_wholly_known());
-        self.prefix_of(path).is_some() || (has_final_inputs && self.is_result(path))
+
+        // A Pulumi preview also lacks the defaults of a provider whose settings are unknown.
+        let is_result = match self.call.host.kind {
+            HostKind::Terraform => self.is_result(path),
+            HostKind::Pulumi => planned_attribute(path) == Some("id"),
+        };
+        self.prefix_of(path).is_some() || (has_final_inputs && is_result)
     }
 
     /// Returns the argument from which the provider generates the value at `path`, such as `name_prefix`.

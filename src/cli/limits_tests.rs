@@ -40,7 +40,7 @@ const ROWS: &[(&str, &str, &str)] = &[
     ("Concurrent calls", "crates/integrations/src/process/limits.rs", "in_flight"),
     ("Restarts", "crates/integrations/src/process/limits.rs", "restarts, backoff"),
     ("Message size", "crates/integrations/src/protocol/mod.rs", "MAXIMUM_LINE"),
-    ("Invalid lines", "crates/integrations/src/process/limits.rs", "faults"),
+    ("Invalid messages", "crates/integrations/src/process/limits.rs", "faults"),
     ("Log output", "crates/integrations/src/process/limits.rs", "log_burst, log_rate"),
     ("Messages per result", "crates/integrations/src/process/sanitize.rs", "MAX_LINES, MAX_LINE_CHARS"),
     ("Metadata", "crates/integrations/src/engine/metadata.rs", "MAX_DEPTH, MAX_RESULT_BYTES, MAX_TOTAL_BYTES"),

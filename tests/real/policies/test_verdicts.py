@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+from harness.config import PROVIDER_SETTINGS
 from harness.sandbox import ROOT, provider_binary, tool, write_cli_config
 
 POLICY = """
@@ -168,12 +169,32 @@ def test_naming_rule_of_the_manual_accepts_a_prefix(terraform):
     for arguments, verdict in [
         ('name_prefix = "other-"', "denied"),
         ('name = "other"', "denied"),
+        ("", "denied"),
         ("name = terraform_data.late.output", "allowed"),
         ("name_prefix = terraform_data.late.output", "allowed"),
     ]:
         write_conflict(terraform, arguments)
         assert judge(terraform, "terraform", *terraform.apply)[0] == verdict, arguments
     assert judge(terraform, "terraform", "plan")[0] == "allowed"
+
+
+def test_tags_wait_only_if_the_apply_can_know_them(terraform):
+    write_cli_config(terraform.directory / "terraformrc", overrides={"hashicorp/aws": provider_binary("aws").parent})
+    settings = PROVIDER_SETTINGS["aws"] | {"region": "us-east-1", "access_key": "test", "secret_key": "test"}
+    notes = {"empty": "", "late": "${terraform_data.late.id}"}
+    roles = {
+        name: {"name": name, "assume_role_policy": "{}", "tags": {"owner": "a", "note": note}}
+        for name, note in notes.items()
+    }
+    program = {"provider": {"aws": settings}, "resource": {"aws_iam_role": roles, "terraform_data": {"late": {}}}}
+    (terraform.directory / "main.tf.json").write_text(json.dumps(program))
+
+    use_rule(terraform, "aws_iam_role", 'if (!state.tags_all.owner) return fail("violation");')
+    result = terraform.run("terraform", "plan", flags=["--decide-at-apply"])
+    assert re.findall(r"error: .*", result.stderr) == [
+        "error: [policy] cannot decide without `tags_all` of aws_iam_role.empty: the value is unknown"
+    ]
+    assert "`tags?.KEY ?? tags_all?.KEY`" in result.stderr
 
 
 @pytest.mark.warns("without the literals")

@@ -168,14 +168,20 @@ impl Assessment<'_> {
 
     /// Returns `true` if a second check cannot know the value, so that waiting would only stop the apply halfway.
     fn stays_unknown(&self, path: &str) -> bool {
-        let has_final_inputs = self.call.context.change.is_some_and(|change| change.proposed.is_wholly_known());
+        let context = &self.call.context;
+        let Some(attribute) = planned_attribute(path) else { return false };
 
-        // A Pulumi preview also lacks the defaults of a provider whose settings are unknown.
-        let is_result = match self.call.host.kind {
-            HostKind::Terraform => self.is_result(path),
-            HostKind::Pulumi => planned_attribute(path) == Some("id"),
-        };
-        self.prefix_of(path).is_some() || (has_final_inputs && is_result)
+        match (context.derivation(attribute), context.change) {
+            (Some(Derivation::Prefix(_)), _) => true,
+            (_, None) => false,
+            (Some(Derivation::Tags), Some(change)) => change.has_final_tags(),
+            (None, Some(change)) => {
+                // A Pulumi preview also lacks the defaults of a provider whose settings are unknown.
+                let is_pulumi = self.call.host.kind == HostKind::Pulumi;
+                let is_result = if is_pulumi { attribute == "id" } else { self.is_result(path) };
+                is_result && change.proposed.is_wholly_known()
+            }
+        }
     }
 
     /// Returns the argument from which the provider generates the value at `path`, such as `name_prefix`.

@@ -231,6 +231,14 @@ impl InstanceChange {
         [format!("{name}_prefix"), format!("{name}Prefix")].into_iter().find(is_set)
     }
 
+    /// Returns `true` if no later plan can resolve `tags_all`: a tag is empty, or all tags are known already.
+    pub(crate) fn has_final_tags(&self) -> bool {
+        let Some(tags) = self.planned.attribute("tags") else { return false };
+
+        let has_empty_tag = tags.children().any(|tag| tag.as_str() == Some(""));
+        has_empty_tag || (tags.is_wholly_known() && self.provider_settings.value.is_wholly_known())
+    }
+
     pub(crate) fn scoped_provider(&self) -> ScopedProvider<'_> {
         ScopedProvider { address: &self.resource.provider, types: std::slice::from_ref(&self.resource.type_name) }
     }

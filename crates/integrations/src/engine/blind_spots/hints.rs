@@ -23,13 +23,14 @@ const WAITING_HINT: &str = "if the rule needs this value, first decide the case 
 const STAGE_HOOK_HINT: &str = "a policy with `plan-stage-complete` cannot wait for the value, because that hook does \
     not run again. Apply the resource's dependencies first, or move a rule about one resource to `pre-apply`";
 
-const DELETES_FIRST_HINT: &str = "the replacement deletes the old object before the value is known. Let it create \
-    first, with `create_before_destroy` or `deleteBeforeReplace: false`, or apply its dependencies first";
+const DELETES_FIRST_HINT: &str = "the replacement deletes the old object before the value is known. If the new object \
+    has another name, let it create first, with `create_before_destroy` or `deleteBeforeReplace: false`. Otherwise, \
+    apply its dependencies first with `-target`";
 
 const RESULT_HINT: &str = "only the provider sets this attribute, so make the policy check an argument instead";
 
-const TAGS_HINT: &str = "the provider derives the value from `tags` and its default tags. Apply their dependencies \
-    first, or make the policy check `tags`";
+const TAGS_HINT: &str = "the provider cannot plan `tags_all` while any tag is unknown or empty. Make the policy read \
+    `tags` first, as in `tags?.KEY ?? tags_all?.KEY`, or give each tag a known value that is not empty";
 
 const UNRECORDED_INPUTS_HINT: &str = "Pulumi has no inputs for this component. Pass its arguments to the constructor \
     of `ComponentResource`, or make the policy check the component's resources instead";
@@ -65,6 +66,7 @@ impl Assessment<'_> {
             Reason::Unknown if self.has_denied => WAITING_HINT,
             Reason::Unknown if is_component && path == "prior_state" => UNRECORDED_PRIOR_HINT,
             Reason::Unknown if is_component && is_whole_state => UNRECORDED_INPUTS_HINT,
+            Reason::Unknown if derivation == Some(Derivation::Tags) => TAGS_HINT,
             Reason::Unknown if is_result && host == HostKind::Terraform => RESULT_HINT,
             Reason::Unknown if self.waiting == Waiting::PreventedByStageHook => STAGE_HOOK_HINT,
             Reason::Unknown if deletes_before_recheck && self.waiting == Waiting::Impossible => DELETES_FIRST_HINT,
@@ -75,7 +77,6 @@ impl Assessment<'_> {
             Reason::Unknown if is_whole_state => {
                 "Pulumi sends providers only a part of this replacement; use `denobridge run`"
             }
-            Reason::Unknown if derivation == Some(Derivation::Tags) => TAGS_HINT,
             Reason::Unknown => unknown_hint(has_plan_file && host == HostKind::Pulumi),
             // The denial may be unrelated to this value.
             Reason::Unset(_) | Reason::Unlisted if self.has_denied => return None,

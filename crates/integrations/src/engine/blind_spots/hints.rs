@@ -25,12 +25,12 @@ const STAGE_HOOK_HINT: &str = "a policy with `plan-stage-complete` cannot wait f
 
 const DELETES_FIRST_HINT: &str = "the replacement deletes the old object before the value is known. If the new object \
     has another name, let it create first, with `create_before_destroy` or `deleteBeforeReplace: false`. Otherwise, \
-    apply its dependencies first with `-target`";
+    apply its dependencies first with `-target`, and use `plantimestamp()` in place of `timestamp()`";
 
 const RESULT_HINT: &str = "only the provider sets this attribute, so make the policy check an argument instead";
 
-const TAGS_HINT: &str = "the provider cannot plan `tags_all` while any tag is unknown or empty. Make the policy read \
-    `tags` first, as in `tags?.KEY ?? tags_all?.KEY`, or give each tag a known value that is not empty";
+const TAGS_HINT: &str = "the provider cannot plan `tags_all` while any tag is unknown or empty. Omit such tags or give \
+    them a known value. For a tag of the resource itself, the policy can also read `tags?.KEY ?? tags_all?.KEY`";
 
 const UNRECORDED_INPUTS_HINT: &str = "Pulumi has no inputs for this component. Pass its arguments to the constructor \
     of `ComponentResource`, or make the policy check the component's resources instead";

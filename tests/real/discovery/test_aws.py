@@ -108,13 +108,15 @@ def test_code_plans_only_reported_updates(tools, ids, target):
     assert importer.changes() == {"database": "update"}
     assert importer.leaks(aws_account.SECRET) == []
 
-    # Only `import` blocks have the IDs of imported objects, and `app` is a reference only where it names the role.
+    # Only `import` blocks and the search strings of documents have the IDs of imported objects.
     code = re.sub(r"(?ms)^import \{.*?^\}", "", importer.code())
+    code = re.sub(r'(replace\(var\.\w+), "[^"]*", (aws_[\w.]+\))', r"\1, \2", code)
     assert [name for name in ("vpc", "subnet", "group", "table", "zone") if ids[name] in code] == []
     assert "arn:aws:s3:::assets" not in code
     # Each policy is a structure, even if the provider read it in another format.
     assert not re.search(r'"Statement\\?":\[', code)
     if not importer.is_pulumi:
+        # `app` is a reference only where it names the role.
         assert re.findall(r"(\w+) += (\w+)\.app\.\w+", code) == [("role", "aws_iam_role")] * 2
         assert not re.search(r"(?m)^  (ingress|route|region) +=", code)
 

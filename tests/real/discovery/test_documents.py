@@ -28,3 +28,25 @@ def test_document_is_one_plain_variable(own_session, tools_for):
     assert {name: "sensitive" in body for name, body in blocks} == {"rules": False, "login": True, "site": True}
     assert ("allow" in code, "vault_identity_entity.owner.id" in code) == (False, True)
     assert sorted(json.loads(tools.read("project/secrets.auto.tfvars.json")).values()) == sorted(texts.values())
+
+
+def test_list_with_a_known_secret_stays_sensitive(own_session, tools_for):
+    vault = own_session.shared(Vault)
+    seed = "hidden-seed-value"
+    vault.call("POST", "/v1/sys/mounts/apps", {"type": "kv"})
+    vault.call("POST", "/v1/apps/seed", {"seed": seed})
+    vault.call("POST", "/v1/sys/mounts/db", {"type": "database"})
+
+    ids = "vault_generic_secret.seed apps/seed\n"
+    for name, value in [("plain", "orders"), ("seeded", seed)]:
+        role = {"db_name": "main", "creation_statements": [f"SELECT\n'{value}';"]}
+        vault.call("POST", f"/v1/db/roles/{name}", role)
+        ids += f"vault_database_secret_backend_role.{name} db/roles/{name}\n"
+
+    tools = tools_for("vault_mount")
+    tools.write("ids.txt", ids)
+    importer = Importer(tools, "vault")
+    importer.write("--setting=skip_child_token=true", "--ids=ids.txt")
+
+    blocks = re.findall(r'variable "\w+_(\w+)_creation_statements" \{(.*?)\n\}', importer.code(), re.DOTALL)
+    assert {name: "sensitive" in body for name, body in blocks} == {"plain": False, "seeded": True}

@@ -184,14 +184,6 @@ impl Assessment<'_> {
         }
     }
 
-    /// Returns the argument from which the provider generates the value at `path`, such as `name_prefix`.
-    fn prefix_of(&self, path: &str) -> Option<String> {
-        match self.call.context.derivation(planned_attribute(path)?)? {
-            Derivation::Prefix(argument) => Some(self.printable(&argument)),
-            Derivation::Tags => None,
-        }
-    }
-
     /// Returns `true` if only the provider sets the attribute of `path`, so that a second plan is unlikely to know it.
     fn is_result(&self, path: &str) -> bool {
         let name = planned_attribute(path).and_then(|attribute| attribute.split(['.', '[']).next()).unwrap_or_default();

@@ -49,13 +49,14 @@ pub(super) fn after_failure(
     payload: &str,
 ) -> Result<HookResult, Failure> {
     let Failure::Error { blind_spots, .. } = &failure else { return Err(failure) };
+    if !ends_at_unknown_value(call.hook, integration) {
+        return Err(failure);
+    }
 
     // An unset argument only warns, so the change would pass although the hook has not finished.
     let hidden = HiddenPaths::of_event(payload);
     let exempt = call.context.unset.filter(|_| integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset);
-    if !ends_at_unknown_value(call.hook, integration)
-        || blind_spots.iter().all(|path| hidden.is_unset_argument(exempt, path))
-    {
+    if blind_spots.iter().all(|path| hidden.is_unset_argument(exempt, path)) {
         return Err(failure);
     }
     Ok(HookResult { blind_spots: Some(blind_spots.to_vec()), ..HookResult::pass() })

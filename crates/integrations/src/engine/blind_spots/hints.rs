@@ -48,9 +48,11 @@ impl Assessment<'_> {
         let deletes_before_recheck = self.call.context.recheck.is_some()
             && self.call.context.change.is_some_and(|change| change.deletion_order != DeletionOrder::AfterCreation);
 
+        let derivation = planned_attribute(path).and_then(|attribute| self.call.context.derivation(attribute));
         if reason == Reason::Unknown
-            && let Some(prefix) = self.prefix_of(path)
+            && let Some(Derivation::Prefix(argument)) = &derivation
         {
+            let prefix = self.printable(argument);
             return Some(format!(
                 "the provider generates the value from `{prefix}` during the create. Make the policy check `{prefix}` \
                  if `inspect(event, PATH).cause` is \"derived\", or set the value in place of its prefix"
@@ -60,7 +62,6 @@ impl Assessment<'_> {
         let is_component = self.call.context.change.is_some_and(|change| change.is_component);
         let is_whole_state = path == "prior_state" || PLANNED_STATES.contains(&path);
         let is_result = planned_attribute(path).is_some_and(|name| !name.is_empty()) && self.is_result(path);
-        let derivation = planned_attribute(path).and_then(|attribute| self.call.context.derivation(attribute));
 
         let hint = match reason {
             Reason::Unknown if self.has_denied => WAITING_HINT,

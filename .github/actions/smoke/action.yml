@@ -32,14 +32,14 @@ runs:
     # These are the versions that `cargo xtask tools` installs.
     - uses: denoland/setup-deno@667a34cdef165d8d2b2e98dde39547c9daac7282 # v2.0.4
       with:
-        deno-version: 2.9.8
+        deno-version: 2.9.9
     - uses: opentofu/setup-opentofu@9d84900f3238fab8cd84ce47d658d25dd008be2f # v1.0.8
       with:
         tofu_version: 1.11.5
         tofu_wrapper: false
     - uses: pulumi/actions@8582a9e8cc630786854029b4e09281acd6794b58 # v6.6.1
       with:
-        pulumi-version: 3.274.1
+        pulumi-version: 3.281.0
     - id: denobridge
       uses: ./
       with:

@@ -10,8 +10,8 @@ use super::store::{self, InstallSpec, ToolStore};
 use super::{Tool, is_version_at_least, python};
 use crate::process;
 
-const PYPI_VERSION: &str = "2.9.8";
-const NPM_VERSION: &str = "2.9.6";
+/// From 2.9.10, `deno publish` downloads another program, so the library's lint would depend on its availability.
+const VERSION: &str = "2.9.9";
 /// The oldest supported version.
 const OLDEST_VERSION: &str = "2.0.0";
 
@@ -19,7 +19,7 @@ const OLDEST_VERSION: &str = "2.0.0";
 type FetchFn = fn(&Path) -> Result<PathBuf>;
 
 const SOURCES: [(&str, FetchFn); 2] =
-    [("downloaded from PyPI", fetch_from_pypi), ("downloaded from npm", |work| fetch_from_npm(work, NPM_VERSION))];
+    [("downloaded from PyPI", fetch_from_pypi), ("downloaded from npm", |work| fetch_from_npm(work, VERSION))];
 
 /// Finds Deno 2 on PATH and resolves its real path. A version manager's shim adds 0.2 s to every start.
 pub(super) fn find_system_deno() -> Option<PathBuf> {
@@ -36,8 +36,8 @@ pub(super) fn install_spec() -> InstallSpec {
     InstallSpec {
         name: "deno".to_owned(),
         path: store::executable_path("bin", "deno"),
-        version: PYPI_VERSION.to_owned(),
-        fingerprint: format!("PyPI {PYPI_VERSION}, npm {NPM_VERSION}"),
+        version: VERSION.to_owned(),
+        fingerprint: VERSION.to_owned(),
     }
 }
 
@@ -61,8 +61,8 @@ pub(super) fn foreign_install_spec(platform: Platform) -> InstallSpec {
     InstallSpec {
         name: Tool::DenoFor(platform).name(),
         path: Path::new(&platform.to_string()).join(platform.executable_name("deno")),
-        version: PYPI_VERSION.to_owned(),
-        fingerprint: format!("PyPI {PYPI_VERSION}"),
+        version: VERSION.to_owned(),
+        fingerprint: format!("PyPI {VERSION}"),
     }
 }
 
@@ -105,7 +105,7 @@ pub(super) fn fetch_newest(work: &Path) -> Result<PathBuf> {
 }
 
 fn pinned_requirement() -> String {
-    format!("deno=={PYPI_VERSION}")
+    format!("deno=={VERSION}")
 }
 
 fn fetch_wheel(work: &Path, requirement: &str) -> Result<PathBuf> {

@@ -41,7 +41,7 @@ use libtest_mimic::{Arguments, Completion, Failed, Trial};
 use parking_lot::Mutex;
 
 /// The number of slowest cases that a run prints.
-const SLOWEST_CASE_COUNT: usize = 20;
+const SLOWEST_CASE_COUNT: usize = 30;
 
 static DURATIONS: Mutex<Vec<(Duration, String)>> = Mutex::new(Vec::new());
 
@@ -116,15 +116,12 @@ fn run_timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<Completi
     })
 }
 
-/// After a large run, prints the slowest cases.
+/// Prints the slowest cases, in the format of pytest. `cargo xtask test` copies them to its table.
 fn report_durations() {
     let mut durations = DURATIONS.lock();
-    if durations.len() < 2 * SLOWEST_CASE_COUNT {
-        return;
-    }
     durations.sort_by(|one, other| other.cmp(one));
-    println!("slowest cases:");
-    for (time, name) in &durations[..SLOWEST_CASE_COUNT] {
-        println!("{:>7.1} s  {name}", time.as_secs_f64());
+
+    for (time, name) in durations.iter().take(SLOWEST_CASE_COUNT) {
+        println!("{:.2}s call     {name}", time.as_secs_f64());
     }
 }

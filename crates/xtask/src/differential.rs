@@ -7,6 +7,7 @@ use clap::Args;
 
 use crate::process;
 use crate::project::{Profile, Project};
+use crate::test::LISTED_TEST_COUNT;
 use crate::tools::{self, Tool, ToolPaths};
 
 /// Command-line options.
@@ -28,7 +29,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
 /// The command that runs the tests in `tests/real` that match a pytest marker expression.
 pub(crate) fn test_command(project: &Project, tools: &ToolPaths, markers: &str) -> Result<Command> {
     let mut pytest = python_command(project, tools, "pytest")?;
-    pytest.args(["-m", markers, "--durations=20"]);
+    pytest.args(["-m", markers, &format!("--durations={LISTED_TEST_COUNT}")]);
     Ok(pytest)
 }
 
@@ -36,6 +37,8 @@ fn python_command(project: &Project, tools: &ToolPaths, module: &str) -> Result<
     let mut command = Command::new(tools.get(Tool::Python)?);
     project.share_build(&mut command);
     command.args(["-m", module]).current_dir(project.path("tests/real"));
+    // Without its cache, every suite would compile pytest and boto3 again.
+    command.env_remove("PYTHONDONTWRITEBYTECODE");
     command.env("DENOBRIDGE", project.build_binary(Profile::Dev)?);
     Ok(command)
 }

@@ -19,6 +19,7 @@ mod peers;
 mod platforms;
 mod release;
 mod released;
+mod rustdoc;
 mod suite;
 mod test;
 mod toolchain;

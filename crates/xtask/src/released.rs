@@ -7,6 +7,7 @@ use clap::Args;
 
 use crate::process;
 use crate::project::{Profile, Project};
+use crate::test::LISTED_TEST_COUNT;
 use crate::tools::{self, Tool, ToolPaths};
 
 /// Selects checks, or adds a release.
@@ -35,7 +36,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
 /// The command that runs every check against every release.
 pub(crate) fn test_command(project: &Project, tools: &ToolPaths) -> Result<Command> {
     let mut pytest = python_command(project, tools)?;
-    pytest.args(["-m", "pytest", "--durations=10"]);
+    pytest.args(["-m", "pytest", &format!("--durations={LISTED_TEST_COUNT}")]);
     Ok(pytest)
 }
 

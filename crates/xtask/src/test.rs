@@ -2,6 +2,7 @@
 
 mod area;
 mod clippy;
+mod durations;
 mod jobs;
 mod lint;
 mod options;
@@ -26,6 +27,7 @@ use self::area::Area;
 pub(crate) use self::options::Options;
 use self::selection::DEFAULT_CASES;
 pub(crate) use self::selection::{END_TO_END, REENCODED_SUFFIX, Tier};
+pub(crate) use self::timings::LISTED_TEST_COUNT;
 use self::timings::Timings;
 use crate::project::Project;
 use crate::suite::{Test, TestSuite};
@@ -75,6 +77,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
         Ok(finished)
     })?;
 
+    timings.add_longest_tests(finished.iter().flat_map(|job| job.tests.iter().cloned()));
     timings.save(&project.path(TIMINGS_FILE))?;
     summary::print(finished, &options.omitted())
 }
@@ -91,6 +94,10 @@ fn prepare(project: &Project, options: &Options, timings: &mut Timings) -> Resul
         anyhow::Ok((suite, tools))
     })?;
     timings.extend(tool_timings);
+
+    if let Some(cases) = suite.binaries().find(|binary| binary.target == END_TO_END) {
+        selection::ensure_guards_in_ci(project, cases)?;
+    }
 
     let selected = selected_tests(&suite, options)?;
     if options.selects_subset() {

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use anyhow::Result;
 
-use crate::process;
 use crate::project::Project;
+use crate::{process, rustdoc};
 
 /// The crates that have a stable API.
 const CRATES: [&str; 3] = ["denobridge_framework", "denobridge_plugin", "denobridge_core"];
@@ -22,9 +22,6 @@ pub(super) fn landing_page() -> String {
 }
 
 /// Writes the reference to `output`.
-///
-/// `cargo doc` would check every dependency again. Doctests pass rustdoc the libraries that the tests have already
-/// built, so this runs them with a wrapper that writes HTML instead.
 pub(super) fn build(project: &Project, output: &Path) -> Result<()> {
     // rustdoc links to another crate only if that crate's folder exists.
     for name in CRATES {
@@ -35,10 +32,5 @@ pub(super) fn build(project: &Project, output: &Path) -> Result<()> {
     let redirect = format!(r#"<meta http-equiv="refresh" content="0; url={}/index.html">"#, CRATES[0]);
     fs::write(output.join("index.html"), redirect)?;
 
-    let mut cargo = project.cargo();
-    cargo.args(["test", "--quiet", "--workspace", "--doc"]);
-    cargo.env("RUSTDOC", project.path("crates/xtask/src/docs/rustdoc_html.sh"));
-    cargo.env("RUSTDOC_HTML_DIR", output);
-
-    process::run(&mut cargo)
+    process::run(&mut rustdoc::html_command(project, &CRATES, output))
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
 
+use super::durations;
 use crate::process;
 
 /// Tests often wait for a process or the disk, so one for each core would leave the CPU idle.
@@ -41,12 +42,15 @@ struct RunningJob {
     /// The start of a line that the suite has not finished.
     partial_line: Vec<u8>,
     output: String,
+    tests: Vec<(String, Duration)>,
 }
 
 pub(super) struct FinishedJob {
     pub name: String,
     pub duration: Duration,
     pub output: String,
+    /// The tests whose durations the suite reported.
+    pub tests: Vec<(String, Duration)>,
     pub result: Result<()>,
 }
 
@@ -81,6 +85,7 @@ impl Job {
             log: log.reopen()?,
             partial_line: Vec::new(),
             output: String::new(),
+            tests: Vec::new(),
         })
     }
 }
@@ -133,6 +138,7 @@ impl RunningJob {
             self.last_progress = Instant::now();
         }
 
+        self.tests.extend(text.lines().filter_map(durations::parse));
         let lines: String = text.split_inclusive('\n').filter(|line| !is_progress(line)).collect();
 
         self.output.push_str(&lines);
@@ -142,14 +148,15 @@ impl RunningJob {
     fn finish(self, outcome: Result<(), String>) -> FinishedJob {
         let program = process::shell_quote(&self.job.command.get_program().to_string_lossy());
         let result = outcome.map_err(|reason| anyhow!("{program} {reason}"));
+        let duration = self.started.elapsed();
 
-        FinishedJob { name: self.job.name, duration: self.started.elapsed(), output: self.output, result }
+        FinishedJob { name: self.job.name, duration, output: self.output, tests: self.tests, result }
     }
 }
 
 /// Returns `true` for the lines with which Rust's test harness and Deno report started and passed tests.
 fn is_progress(line: &str) -> bool {
-    line.ends_with(" ... ok\n") || line.contains(" ... ok (") || line.starts_with("running ")
+    [" ... ok\n", " ... ok (", " ... ok <"].iter().any(|result| line.contains(result)) || line.starts_with("running ")
 }
 
 /// Returns the tests that a log of Rust's test harness or Deno shows as started, but not as finished.

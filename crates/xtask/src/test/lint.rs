@@ -56,7 +56,7 @@ fn go_vet(files: &[PathBuf]) -> Result<()> {
     for package in files.iter().filter_map(|file| file.parent()).collect::<BTreeSet<_>>() {
         // With the flags of the tool's build, Go reuses the compiled dependencies.
         let mut vet = Command::new("go");
-        vet.arg("vet").args(go_flags(package)).arg(".").current_dir(package);
+        vet.arg("vet").args(go_flags(package)).arg(".").current_dir(package).env("CGO_ENABLED", "0");
 
         process::capture(&mut vet)?.into_stdout().with_context(|| format!("failed to vet {}", package.display()))?;
     }

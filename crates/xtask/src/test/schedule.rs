@@ -13,7 +13,7 @@ use super::{Options, real_provider_command, scripts, set_test_env};
 use crate::project::Project;
 use crate::suite::{Test, TestBinary, TestSuite};
 use crate::tools::{Tool, ToolPaths};
-use crate::{differential, released};
+use crate::{differential, released, rustdoc};
 
 /// The timeout of a suite that has a timeout for each test. It only ends a run whose test runner hangs.
 const LONG_SUITE_TIMEOUT: Duration = Duration::from_secs(2 * 60 * 60);
@@ -23,6 +23,9 @@ const BUILD_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 
 /// The time for which the other suites may pass no test. Rust's test harness has no timeout of its own.
 const SUITE_TIMEOUT: Duration = Duration::from_secs(5 * 60);
+
+/// The files in `tests/real` that run as suites of their own. Otherwise, their directory would end long after the others.
+const LONG_REAL_FILES: [&str; 2] = ["scripts/test_resume.py", "scripts/test_keys.py"];
 
 /// The Deno projects that have a `test` task.
 const TYPESCRIPT_PROJECTS: [&str; 2] = ["libraries/typescript", "examples"];
@@ -42,6 +45,7 @@ pub(super) fn jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, opti
     schedule.add_real_providers()?;
 
     if options.runs(Tier::Extended) {
+        schedule.add_provider_alone();
         schedule.add_docs();
     }
     if options.runs(Tier::Default) || options.area == Some(Area::Scripts) {
@@ -82,6 +86,11 @@ impl Schedule<'_> {
             command.env(TOOLS_DIR_ENV_VAR, self.project.path(".tools/undeclared"));
         }
 
+        // The option is unstable, and the variable would make Cargo rebuild for the other tests that call it.
+        if binary.kind == "lib" {
+            command.env("RUSTC_BOOTSTRAP", "1").args(["-Zunstable-options", "--report-time"]);
+        }
+
         // Clippy prints other type names than the compiler does.
         if binary.target == COMPILE_FAIL {
             command.env_remove("RUSTC_WORKSPACE_WRAPPER");
@@ -111,17 +120,24 @@ impl Schedule<'_> {
     fn add_real_providers(&mut self) -> Result<()> {
         let markers = if self.options.runs(Tier::Slow) { "not languages" } else { "not (languages or slow)" };
 
-        for dir in REAL_PROVIDER_DIRS {
-            let mut command = if self.options.runs(Tier::Extended) {
-                differential::test_command(self.project, self.tools, markers)?
-            } else if self.options.area.is_some_and(|area| area.includes_real_dir(dir)) {
-                real_provider_command(self.project)?
-            } else {
-                continue;
-            };
+        let is_selected = |dir: &&str| {
+            self.options.runs(Tier::Extended) || self.options.area.is_some_and(|area| area.includes_real_dir(dir))
+        };
 
-            command.arg(dir);
-            self.add_serial(&format!("real providers: {dir}"), command);
+        for dir in REAL_PROVIDER_DIRS.into_iter().filter(is_selected).collect::<Vec<_>>() {
+            let separate = LONG_REAL_FILES.into_iter().filter(|file| file.starts_with(&format!("{dir}/")));
+
+            for path in [dir].into_iter().chain(separate.clone()) {
+                let mut command = if self.options.runs(Tier::Extended) {
+                    differential::test_command(self.project, self.tools, markers)?
+                } else {
+                    real_provider_command(self.project)?
+                };
+
+                // pytest still runs an ignored file that is named as a path.
+                command.arg(path).args(separate.clone().map(|file| format!("--ignore={file}")));
+                self.add_serial(&format!("real providers: {path}"), command);
+            }
         }
 
         Ok(())
@@ -140,14 +156,21 @@ impl Schedule<'_> {
 
     fn add_docs(&mut self) {
         if self.options.runs_linters() {
-            let mut rustdoc = self.project.cargo();
-            rustdoc.args(["doc", "--workspace", "--no-deps"]).env("RUSTDOCFLAGS", "--deny=warnings");
-            self.jobs.push(Job::new("rustdoc", rustdoc, Load::AllCores, LONG_SUITE_TIMEOUT));
+            self.jobs.push(Job::new("rustdoc", rustdoc::lint_command(self.project), Load::OneCore, BUILD_TIMEOUT));
         }
 
         let mut doctests = self.project.cargo();
         set_test_env(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]));
         self.jobs.push(Job::new("doctests", doctests, Load::AllCores, BUILD_TIMEOUT));
+    }
+
+    /// Cargo merges the features of all crates that it builds together. A provider that depends on this repository gets
+    /// only the features that the framework's crates declare.
+    fn add_provider_alone(&mut self) {
+        let mut check = self.project.cargo();
+        check.args(["check", "--locked", "--package=denobridge-example-minimal"]);
+
+        self.jobs.push(Job::new("a provider with only its own features", check, Load::AllCores, BUILD_TIMEOUT));
     }
 
     fn add_serial(&mut self, name: &str, command: Command) {

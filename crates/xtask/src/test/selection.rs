@@ -1,6 +1,12 @@
 //! Assigns every Rust test and end-to-end case to exactly one tier.
 
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+
 use super::slow_cases::SLOW_CASES;
+use crate::project::Project;
 use crate::suite::{Test, TestBinary};
 
 /// The test executable of the end-to-end cases.
@@ -41,6 +47,9 @@ const REENCODED_CASES: [&str; 2] = ["pulumi/secrets", "terraform/life_cycle"];
 
 /// The cases that have their own `cargo xtask` commands.
 const SEPARATE_CASE_PREFIXES: [&str; 2] = ["browser/", "peers/"];
+
+/// The line of `steps.sh` that marks a guard against lost data, a leak or a skipped policy.
+const GUARD_LINE: &str = "# guard";
 
 /// A part of the tests. `.ci/run` runs the first two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,6 +94,27 @@ impl Tier {
     }
 }
 
+/// Fails if CI would skip an end-to-end case that is a guard. Its variants may be slow.
+pub(super) fn ensure_guards_in_ci(project: &Project, cases: &TestBinary) -> Result<()> {
+    for case in cases.tests.iter().filter(|case| matches!(Tier::of(cases, case), Tier::Slow | Tier::Separate)) {
+        let Some(file) = steps_file(project, &case.name) else { continue };
+
+        ensure!(
+            !fs::read_to_string(file)?.lines().any(|line| line.trim_end() == GUARD_LINE),
+            "CI does not run the guard {}\nhint: remove it from slow_cases.rs; a guard cannot need the Go bridge",
+            case.name
+        );
+    }
+
+    Ok(())
+}
+
+/// Returns the script of a case. A variant has none.
+pub(super) fn steps_file(project: &Project, case: &str) -> Option<PathBuf> {
+    let files = ["tests/cases", "tests"].map(|root| project.path(root).join(case).join("steps.sh"));
+    files.into_iter().find(|file| file.exists())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -113,5 +143,25 @@ mod tests {
         assert_eq!(Tier::of_case("pulumi/life_cycle"), Tier::Extended);
         assert_eq!(Tier::of_case("pulumi/secrets (re-encoded)"), Tier::Extended);
         assert_eq!(Tier::of_case("peers/aws"), Tier::Separate);
+    }
+
+    #[test]
+    fn rejects_a_slow_guard() {
+        let dir = tempfile::tempdir().unwrap();
+        let project = Project::with_root(dir.path());
+
+        let check = |name: &str, steps: &str| {
+            let folder = project.path("tests/cases").join(name);
+            fs::create_dir_all(&folder).unwrap();
+            fs::write(folder.join("steps.sh"), steps).unwrap();
+
+            let tests = vec![Test { name: name.to_owned(), needs: "".parse().unwrap() }];
+            ensure_guards_in_ci(&project, &TestBinary { target: END_TO_END.to_owned(), tests, ..TestBinary::default() })
+        };
+
+        check("pulumi/secrets", "# guard\n").unwrap();
+        check("install/dist", "true\n").unwrap();
+        let error = check("install/dist", "# guard\ntrue\n").unwrap_err();
+        assert!(error.to_string().starts_with("CI does not run the guard install/dist"), "{error}");
     }
 }

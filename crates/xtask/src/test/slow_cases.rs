@@ -36,8 +36,6 @@ pub(super) const SLOW_CASES: &[&str] = &[
     "install/terraform",
     "install/terraform_upgrade",
     "integrations/check",
-    "integrations/ends",
-    "integrations/ends_pulumi",
     "integrations/many",
     "integrations/pulumi",
     "integrations/run_many",
@@ -78,7 +76,6 @@ pub(super) const SLOW_CASES: &[&str] = &[
     "pulumi/five_hundred",
     "pulumi/generic_package",
     "pulumi/http",
-    "pulumi/options",
     "pulumi/peer_library",
     "pulumi/refresh_twice",
     "pulumi/settings",
@@ -155,14 +152,14 @@ pub(super) const SLOW_CASES: &[&str] = &[
 mod tests {
     use super::SLOW_CASES;
     use crate::project::Project;
+    use crate::test::selection::steps_file;
 
     #[test]
     fn every_slow_case_exists() {
         let project = Project::locate();
 
         for case in SLOW_CASES {
-            let steps = ["tests/cases", "tests"].map(|root| project.path(root).join(case).join("steps.sh"));
-            assert!(steps.iter().any(|file| file.exists()), "{case}");
+            assert!(steps_file(&project, case).is_some(), "{case}");
         }
     }
 }

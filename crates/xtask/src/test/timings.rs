@@ -8,6 +8,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 
+/// The number of tests that the table lists.
+pub(crate) const LISTED_TEST_COUNT: usize = 30;
+
 /// The durations of steps, and of the parts within each step.
 #[derive(Default)]
 pub(super) struct Timings(Vec<Row>);
@@ -25,6 +28,18 @@ impl Timings {
 
     pub(super) fn extend(&mut self, other: Self) {
         self.0.extend(other.0);
+    }
+
+    /// Adds a row with the longest of `tests` as its parts.
+    pub(super) fn add_longest_tests(&mut self, tests: impl IntoIterator<Item = (String, Duration)>) {
+        let rows = tests.into_iter().map(|(name, duration)| Row { name, duration, parts: Self::default() });
+        let mut longest: Vec<Row> = rows.collect();
+        longest.sort_by_key(|row| Reverse(row.duration));
+        longest.truncate(LISTED_TEST_COUNT);
+
+        let name = format!("the {} longest tests", longest.len());
+        let duration = longest.iter().map(|row| row.duration).sum();
+        self.0.push(Row { name, duration, parts: Self(longest) });
     }
 
     /// Runs `action`, and records its duration.
@@ -91,5 +106,17 @@ mod tests {
 
         let table = fs::read_to_string(path).unwrap();
         assert!(table.ends_with(" s  tests\n  120 s    long\n    2 s    short\n"), "{table}");
+    }
+
+    #[test]
+    fn lists_only_the_longest_tests() {
+        let mut timings = Timings::default();
+        timings.add_longest_tests((1..=40).map(|seconds| (format!("test{seconds}"), Duration::from_secs(seconds))));
+
+        let mut table = String::new();
+        timings.write_rows(&mut table, " ").unwrap();
+
+        assert!(table.starts_with("  765 s the 30 longest tests\n   40 s   test40\n"), "{table}");
+        assert!(table.ends_with("   11 s   test11\n"), "{table}");
     }
 }

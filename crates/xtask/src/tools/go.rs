@@ -233,6 +233,8 @@ fn build_in(module: &Path, store: &ToolStore, tool: Tool, spec: &InstallSpec) ->
     let mut build = Command::new("go");
     build.current_dir(module);
     build.arg("build").args(go_flags(Path::new(program.pin))).env("GOGC", "400");
+    // As in the tools' own releases. A static executable also starts sooner.
+    build.env("CGO_ENABLED", "0");
     if tool == Tool::Pulumi {
         build.args(CLOUD_SDK_FLAGS);
     }

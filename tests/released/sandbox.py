@@ -85,8 +85,8 @@ class Sandbox(isolation.Sandbox):
         overrides["brad-jones/denobridge"] = self.root / "bin"
         cli_config = write_cli_config(self.root / "cli.tfrc", mirror=self.root / "mirror", overrides=overrides)
 
-        self.env |= {
-            "GOGC": "400",
+        self.env |= isolation.GO_TUNING | {
+            "TF_DISABLE_PLUGIN_TLS": "1",
             "DENOBRIDGE_CACHE": f"{self.root}/cache",
             "TF_CLI_CONFIG_FILE": cli_config,
             "PULUMI_HOME": f"{self.root}/pulumi-home",

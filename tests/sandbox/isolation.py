@@ -26,6 +26,9 @@ OFFLINE_VARIABLES = {
     "PULUMI_SKIP_UPDATE_CHECK": "1",
 }
 
+# The tools and providers are short-lived Go programs that otherwise spend much of their time collecting garbage.
+GO_TUNING = {"GOGC": "1000", "GOMEMLIMIT": "1GiB", "GOMAXPROCS": "1"}
+
 Command = Sequence[str | Path]
 
 

@@ -45,7 +45,8 @@ const FIXED_ENV_VARS: &[(&str, &str)] = &[
     ("CHECKPOINT_DISABLE", "1"),
     ("DENO_NO_UPDATE_CHECK", "1"),
     // Terraform and Pulumi are short-lived here, so frequent garbage collection only costs time.
-    ("GOGC", "400"),
+    ("GOGC", "1000"),
+    ("GOMEMLIMIT", "1GiB"),
     ("LANG", "C.UTF-8"),
     ("NO_COLOR", "1"),
     ("PYTHONDONTWRITEBYTECODE", "1"),

@@ -9,6 +9,8 @@ from collections.abc import Iterable
 from contextlib import ExitStack
 from typing import Any
 
+from isolation import GO_TUNING as GO_TUNING
+
 from harness import printed_warnings
 from harness.config import PREFIX, PROVIDER_SETTINGS, provider_of
 from harness.faults import Fault, Gate
@@ -20,8 +22,6 @@ from harness.servers.vault import Vault
 from harness.session import Session
 
 _SERVERS: dict[str, Any] = {"aws": Moto, "kubernetes": Kubernetes, "postgresql": PostgreSQL, "vault": Vault}
-# The tools and providers are short-lived Go programs that otherwise spend much of their time collecting garbage.
-GO_TUNING = {"GOGC": "400", "GOMAXPROCS": "1"}
 _numbers = itertools.count()
 # The output that a timeout reports. The start of an event names its operation and resource.
 _REPORTED_LINES = 10

@@ -6,12 +6,19 @@ from typing import Any
 from harness.outcome import Outcome
 from scripts.host import Host
 
+# Importing `node:fs` would add half to the time in which a script starts.
 _HEADER = """\
-import { existsSync } from "node:fs";
 import { dataSource, resource } from "@denobridge/script-sdk";
 import { z } from "zod";
 
-const exists = (name) => existsSync(`server/${name}`);
+function exists(name) {
+  try {
+    return Boolean(Deno.statSync(`server/${name}`));
+  } catch {
+    return false;
+  }
+}
+
 const load = (name) => JSON.parse(Deno.readTextFileSync(`server/${name}`));
 const save = (name, object) => Deno.writeTextFileSync(`server/${name}`, JSON.stringify(object));
 const remove = (name) => Deno.removeSync(`server/${name}`);

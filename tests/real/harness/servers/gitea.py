@@ -23,7 +23,8 @@ DB_TYPE = sqlite3
 SQLITE_TIMEOUT = 30000
 [security]
 INSTALL_LOCK = true
-PASSWORD_HASH_ALGO = pbkdf2_v1
+; Gitea hashes the password of every request, so one iteration saves time.
+PASSWORD_HASH_ALGO = pbkdf2$1$32
 [cron.update_checker]
 ENABLED = false
 """

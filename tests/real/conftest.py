@@ -26,10 +26,6 @@ def pytest_addoption(parser):
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
     for item in items:
-        variants = item.get_closest_marker("slow_variants")
-        if variants and item.callspec.id.startswith(variants.args):
-            item.add_marker(pytest.mark.slow)
-
         if item.get_closest_marker("languages"):
             item.add_marker(pytest.mark.timeout(LANGUAGES_TIMEOUT_SECONDS))
 

@@ -2,10 +2,12 @@
 
 import json
 import shutil
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+
+import pytest
 
 from harness import terraform
 from harness.outcome import Outcome
@@ -33,6 +35,11 @@ class Item:
     import_id: str | None = None
     former_name: str | None = None
     creates_first: bool = False
+
+
+def table_row(row: Callable[..., object], warnings: Sequence[str] = ()) -> object:
+    """Return a test parameter for a guard that expects `warnings`."""
+    return pytest.param(row, id=row.__name__, marks=[pytest.mark.guard(row.__name__), pytest.mark.warns(*warnings)])
 
 
 class Stack:
@@ -68,6 +75,7 @@ class Stack:
         shutil.rmtree(self._path("server"), ignore_errors=True)
         self._path("server").mkdir()
         shutil.rmtree(self._path("cache/creates"), ignore_errors=True)
+        self._path("cache").mkdir(exist_ok=True)
         self.forget()
 
     def forget(self) -> None:
@@ -173,7 +181,9 @@ class Stack:
 
     def _pulumi_resources(self) -> dict[str, Any]:
         kind = f"pulumi:providers:{self._provider}"
-        resources = {tenant: {"type": kind, "properties": self._settings(tenant)} for tenant in TENANTS}
+        # Pulumi starts a process for every provider of the program, even an unused one.
+        tenants = sorted({TENANTS[0], *(item.tenant for item in self.items.values())})
+        resources = {tenant: {"type": kind, "properties": self._settings(tenant)} for tenant in tenants}
 
         for name, item in self.items.items():
             options: dict[str, Any] = {"provider": f"${{{item.tenant}}}", "deleteBeforeReplace": not item.creates_first}

@@ -1,4 +1,7 @@
-"""With the option `id`, a careless script never overwrites, duplicates or revives an object, or loses a write."""
+"""With the option `id`, a careless script never overwrites, duplicates or revives an object, or loses a write.
+
+`crates/script-provider/src/generic/tests/keys.rs` tests the rules in which no host takes part.
+"""
 
 import json
 from dataclasses import replace
@@ -7,8 +10,9 @@ from urllib.parse import quote, unquote
 import pytest
 
 from harness.workspace import Workspace
+from scripts import shared_rows
 from scripts.file_package import printed
-from scripts.keyed_stack import Item, Stack
+from scripts.keyed_stack import Item, Stack, table_row
 
 # The server's PUT overwrites. Files named `.FAULT` switch its faults on.
 CLIENT = """\
@@ -16,7 +20,6 @@ const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, mil
 const file = (config, ...parts) => encodeURIComponent([config.tenant, ...parts].join("|").toLowerCase());
 
 function get(name) {
-  if (exists(".revoked")) return undefined;
   if (exists(name)) {
     const isHidden = exists(".slow") && Date.now() - Deno.statSync(`server/${name}`).mtime < 2000;
     return isHidden ? undefined : load(name);
@@ -27,8 +30,6 @@ function get(name) {
 }
 
 function del(name) {
-  if (exists(".revoked")) throw new Error("the token is revoked");
-
   save(`.${name}`, { object: load(name), until: Date.now() + 3000 });
   remove(name);
 }
@@ -83,10 +84,13 @@ const Props = z.object({ group: z.string(), user: z.string() });
 
 export default resource(Props).options({ id: "{group}/{user}", lock: "{group}/{user}" }).methods({
   async create({ config, key, waitFor }) {
-    save(file(config, key.user), {});
-    await waitFor("both", () => exists(file(config, "ada")) && exists(file(config, "bob")), { timeoutSeconds: 60 });
+    const isSaved = (user) => exists(file(config, key.group, user));
+
+    save(file(config, key.group, key.user), {});
+    await waitFor("both", () => isSaved("ada") && isSaved("bob"), { timeoutSeconds: 60 });
   },
-  read: ({ config, key }) => ({ exists: exists(file(config, key.user)) }),
+  read: ({ config, key }) => ({ exists: exists(file(config, key.group, key.user)) }),
+  delete: ({ config, key }) => remove(file(config, key.group, key.user)),
 });
 """
 
@@ -114,21 +118,18 @@ def note(name="plan", kind="draft", text="mine", **options):
 
 
 class Server:
-    def __init__(self, folder):
-        self.folder = folder
+    def __init__(self, stack):
+        self.folder = stack.workspace.directory / "server"
 
-    def objects(self):
-        files = [file for file in self.folder.iterdir() if not file.name.startswith(".")]
+    def objects(self, containing=""):
+        files = [file for file in self.folder.iterdir() if not file.name.startswith(".") and containing in file.name]
         return {unquote(file.name): json.loads(file.read_text()) for file in files}
 
-    def texts(self):
-        return {name: item["text"] for name, item in self.objects().items()}
+    def texts(self, containing=""):
+        return {name: item["text"] for name, item in self.objects(containing).items()}
 
     def put(self, name, **fields):
         (self.folder / quote(name)).write_text(json.dumps(fields))
-
-    def delete(self, name):
-        (self.folder / quote(name)).unlink()
 
     def set_fault(self, name):
         (self.folder / f".{name}").touch()
@@ -239,23 +240,6 @@ def rename_changes_nothing(stack, server):
     assert server.texts() == {"a|plan": "mine"}
 
 
-def unknown_key_and_two_providers_work(stack, server):
-    stack.items = {"first": note(), "second": note(tenant="b"), "copy": note("${first}-copy")}
-    stack.apply().check()
-
-    assert server.texts().keys() == {"a|plan", "b|plan", "a|plan-copy"}
-    unchanged(stack)
-
-
-def spelling_of_the_server_changes_nothing(stack, server):
-    server.set_fault("lower")
-    stack.items = {"memo": note("Plan")}
-    stack.apply().check()
-
-    unchanged(stack)
-    assert stack.ids() == {"memo": "Plan"}
-
-
 def awkward_key_survives_an_import(stack, server):
     keys = [
         ("prod", 443, True, "web"),
@@ -284,15 +268,6 @@ def awkward_key_survives_an_import(stack, server):
     assert server.objects() == {}
 
 
-def edited_key_replaces(stack, server):
-    stack.items = {"memo": note("old")}
-    stack.apply().check()
-
-    stack.items = {"memo": note("new")}
-    assert stack.apply().check().applied == {"memo": "replace"}
-    assert server.texts() == {"a|new": "mine"}
-
-
 def object_with_an_older_id_keeps_its_owner(stack, server):
     stack.install(scripts(options=""))
     stack.items = {"old": note()}
@@ -319,15 +294,6 @@ def respelled_key_is_not_adopted(stack, server):
     assert server.texts() == {"a|plan": "mine"}
 
 
-def empty_id_fails_the_plan(stack, server):
-    stack.items = {"memo": note()}
-    stack.apply().check()
-
-    stack.items = {"memo": note("")}
-    refused(stack.plan(), "cannot be empty")
-    assert server.texts() == {"a|plan": "mine"}
-
-
 def added_or_removed_option_changes_nothing(stack, server):
     stack.install(scripts(options=""))
     stack.items = {"memo": note()}
@@ -345,37 +311,6 @@ def added_or_removed_option_changes_nothing(stack, server):
     unchanged(stack)
 
 
-def update_of_a_deleted_object_is_refused(stack, server):
-    stack.items = {"memo": note()}
-    stack.apply().check()
-    server.delete("a|plan")
-
-    stack.items = {"memo": note(text="edited")}
-    refused(stack.apply(refresh=False), "no longer exists")
-    assert server.objects() == {}
-
-
-def failed_delete_keeps_the_object(stack, server):
-    stack.items = {"memo": note()}
-    stack.apply().check()
-    server.set_fault("revoked")
-
-    refused(stack.destroy(), "the token is revoked")
-    assert (stack.ids(), server.texts()) == ({"memo": "plan"}, {"a|plan": "mine"})
-
-
-def parallel_members_lose_no_write(stack, server):
-    server.put("a|ops", users=["owner"])
-    users = ["ada", "bob", "cy", "di"]
-    stack.items = {user: Item("member", {"group": "ops", "user": user}) for user in users}
-
-    stack.apply().check()
-    assert sorted(server.objects()["a|ops"]["users"]) == [*users, "owner"]
-
-    stack.destroy().check()
-    assert server.objects()["a|ops"]["users"] == ["owner"]
-
-
 def waiting_create_does_not_block_a_delete(stack, server):
     stack.items = {"old": note("ops"), "ada": Item("member", {"group": "${old}", "user": "ada"})}
     stack.apply().check()
@@ -386,12 +321,68 @@ def waiting_create_does_not_block_a_delete(stack, server):
     assert server.texts() == {"a|ops": "mine" if stack.is_pulumi else "new"}
 
 
-def own_lock_runs_siblings_in_parallel(stack, server):
-    stack.items = {user: Item("sibling", {"group": "ops", "user": user}) for user in ("ada", "bob")}
+# The rows below share one stack, so each has its own keys.
 
-    stack.apply().check()
-    assert server.objects().keys() == {"a|ada", "a|bob"}
 
+def unknown_key_and_two_providers_work(stack):
+    stack.items |= {"first": note("twin"), "second": note("twin", tenant="b"), "copy": note("${first}-copy")}
+    yield Stack.apply
+    assert Server(stack).objects("twin").keys() == {"a|twin", "b|twin", "a|twin-copy"}
+
+    plan = yield Stack.plan
+    assert plan.planned.keys() & {"first", "second", "copy"} == set()
+
+
+def spelling_of_the_server_changes_nothing(stack):
+    Server(stack).set_fault("lower")
+    stack.items["spelled"] = note("Plan")
+    yield Stack.apply
+
+    plan = yield Stack.plan
+    assert "spelled" not in plan.planned
+    assert stack.ids()["spelled"] == "Plan"
+
+
+def edited_key_replaces(stack):
+    stack.items["edited"] = note("edit-old")
+    yield Stack.apply
+    yield Stack.plan
+
+    stack.items["edited"] = note("edit-new")
+    outcome = yield Stack.apply
+    assert outcome.applied == {"edited": "replace"}
+    assert Server(stack).texts("edit") == {"a|edit-new": "mine"}
+
+
+def parallel_members_lose_no_write(stack):
+    server = Server(stack)
+    server.put("a|ops", users=["owner"])
+    users = ["cy", "di", "ed", "flo"]
+    stack.items |= {user: Item("member", {"group": "ops", "user": user}) for user in users}
+
+    yield Stack.apply
+    assert sorted(server.objects()["a|ops"]["users"]) == [*users, "owner"]
+
+    yield Stack.plan
+    yield Stack.apply
+    yield Stack.destroy
+    assert server.objects()["a|ops"]["users"] == ["owner"]
+
+
+def own_lock_runs_siblings_in_parallel(stack):
+    stack.items |= {user: Item("sibling", {"group": "team", "user": user}) for user in ("ada", "bob")}
+
+    yield Stack.apply
+    assert Server(stack).objects("team").keys() == {"a|team|ada", "a|team|bob"}
+
+
+SHARED_ROWS = (
+    unknown_key_and_two_providers_work,
+    spelling_of_the_server_changes_nothing,
+    edited_key_replaces,
+    parallel_members_lose_no_write,
+    own_lock_runs_siblings_in_parallel,
+)
 
 # Each row, and the warnings that it expects.
 TABLE = {
@@ -403,22 +394,14 @@ TABLE = {
     replacement_deletes_first: [],
     replacement_that_creates_first_is_refused: [],
     rename_changes_nothing: [],
-    unknown_key_and_two_providers_work: [],
-    spelling_of_the_server_changes_nothing: [],
     awkward_key_survives_an_import: [],
-    edited_key_replaces: [],
     object_with_an_older_id_keeps_its_owner: ["Adopting the existing object"],
     respelled_key_is_not_adopted: [],
-    empty_id_fails_the_plan: [],
     added_or_removed_option_changes_nothing: [],
-    update_of_a_deleted_object_is_refused: [],
-    failed_delete_keeps_the_object: [],
-    parallel_members_lose_no_write: [],
     waiting_create_does_not_block_a_delete: [],
-    own_lock_runs_siblings_in_parallel: [],
 }
 
-ROWS = [pytest.param(row, id=row.__name__, marks=pytest.mark.warns(*warnings)) for row, warnings in TABLE.items()]
+ROWS = [table_row(row, warnings) for row, warnings in TABLE.items()]
 
 
 @pytest.fixture(scope="module", params=["terraform-package", "terraform-generic", "pulumi-package", "pulumi-generic"])
@@ -430,9 +413,15 @@ def stack(request, session):
 
 
 @pytest.mark.parametrize("row", ROWS)
-@pytest.mark.slow_variants("terraform-generic", "pulumi")
 def test_table(stack, row):
     stack.reset()
     stack.install(scripts())
 
-    row(stack, Server(stack.workspace.directory / "server"))
+    row(stack, Server(stack))
+
+
+@pytest.mark.parametrize("row", [table_row(row) for row in SHARED_ROWS])
+def test_shared(stack, row):
+    stack.install(scripts())
+
+    shared_rows.run(row, SHARED_ROWS, stack)

@@ -12,9 +12,10 @@ import pytest
 
 from harness.sandbox import TIMEOUT_SECONDS
 from harness.workspace import Workspace
+from scripts import shared_rows
 from scripts.file_package import install, printed
 from scripts.host import Instance
-from scripts.keyed_stack import Item, Stack
+from scripts.keyed_stack import Item, Stack, table_row
 from scripts.test_http import serve
 
 # Pulumi reports the creates that it was running when it was killed.
@@ -255,11 +256,14 @@ def replacement_that_deletes_first_is_adopted(stack):
     stack.items = {"thing": item("anonymous"), "note": item("named")}
     stack.apply().check()
 
-    stack.items = {"thing": item("anonymous", kind="final"), "note": item("named", kind="final")}
-    kill(stack, "reported-one", count=2)
+    # Pulumi starts such a replacement only while no other step runs, so two of them cannot wait together.
+    for names in [["thing"], ["note"]] if stack.is_pulumi else [["thing", "note"]]:
+        for name in names:
+            stack.items[name].props["kind"] = "final"
+        kill(stack, "reported-one", count=len(names))
 
-    stack.apply().check()
-    converged(stack)
+        stack.apply().check()
+        converged(stack)
 
 
 def replacement_that_creates_first_is_adopted(stack):
@@ -528,33 +532,16 @@ def replacement_that_overwrites_keeps_the_object(stack):
     converged(stack)
 
 
-def plan_replacement_elsewhere(stack, script):
-    stack.items = {"blob": item(script, creates_first=True)}
-    stack.apply().check()
-
-    stack.items = {"blob": item(script, kind="final", creates_first=True)}
+def save_plan_elsewhere(stack):
     with variables(stack, DENOBRIDGE_CACHE=str(path(stack, "planner"))):
-        stack.save_plan().check()
-
-
-def plan_from_another_machine_keeps_a_respelled_object(stack):
-    plan_replacement_elsewhere(stack, "respelling")
-
-    stack.apply_saved_plan().check()
-    assert objects(stack).keys() == {"one"}
-
-
-def plan_from_another_machine_keeps_the_object(stack):
-    plan_replacement_elsewhere(stack, "careless")
-
-    outcome = stack.apply_saved_plan().check()
-    assert stack.is_pulumi or SPARED in printed(outcome)
-    assert objects(stack)["one"]["props"]["kind"] == "final"
-    converged(stack)
+        return stack.save_plan()
 
 
 def delete_fails_if_no_read_shows_its_object(stack):
-    plan_replacement_elsewhere(stack, "careless")
+    stack.items = {"blob": item("careless", creates_first=True)}
+    stack.apply().check()
+    stack.items = {"blob": item("careless", kind="final", creates_first=True)}
+    save_plan_elsewhere(stack).check()
 
     # Pulumi keeps the old object of a replacement that has the same ID, and needs no read.
     with fault(stack, "read-reject"):
@@ -573,17 +560,6 @@ def tainted_replacement_that_overwrites_keeps_the_object(stack):
     assert objects(stack).keys() == {"one"}
 
 
-def planned_replacement_of_a_deleted_object_is_created(stack):
-    stack.items = {"note": item("named")}
-    stack.apply().check()
-    stack.items = {"note": item("named", kind="final")}
-    stack.plan().check()
-    path(stack, "server/one").unlink()
-
-    stack.apply().check()
-    converged(stack)
-
-
 def twin_that_overwrites_is_not_stored(stack):
     stack.items = {"first": item("careless"), "twin": item("careless", text="${first}")}
 
@@ -591,15 +567,62 @@ def twin_that_overwrites_is_not_stored(stack):
     assert stack.ids() == {"first": "one"}
 
 
+# The rows below share a stack with the others of their group, so each has its own names.
+
+
+def replace_with_a_plan_from_elsewhere(stack, script):
+    stack.items[script] = item(script, script, creates_first=True)
+    yield Stack.apply
+
+    stack.items[script] = item(script, script, kind="final", creates_first=True)
+    yield save_plan_elsewhere
+
+    return (yield Stack.apply_saved_plan)
+
+
+def plan_from_another_machine_keeps_a_respelled_object(stack):
+    yield from replace_with_a_plan_from_elsewhere(stack, "respelling")
+
+    assert objects(stack).keys() == stack.items.keys()
+
+
+def plan_from_another_machine_keeps_the_object(stack):
+    outcome = yield from replace_with_a_plan_from_elsewhere(stack, "careless")
+
+    assert stack.is_pulumi or any(SPARED in line and "careless" in line for line in printed(outcome).splitlines())
+    assert objects(stack)["careless"]["props"]["kind"] == "final"
+    converged(stack)
+
+
+def planned_replacement_of_a_deleted_object_is_created(stack):
+    stack.items["note"] = item("named", "note")
+    yield Stack.apply
+
+    stack.items["note"] = item("named", "note", kind="final")
+    yield Stack.plan
+    path(stack, "server/note").unlink()
+
+    yield Stack.apply
+    assert stack.ids()["note"] == "note"
+    assert objects(stack)["note"] == {"props": stack.items["note"].props, "ready": True}
+
+
 def constant_id_keeps_working(stack):
-    stack.items = {"first": item("constant"), "second": item("constant", "two", text="${first}")}
-    stack.apply().check()
+    stack.items |= {"first": item("constant"), "second": item("constant", "two", text="${first}")}
+    yield Stack.apply
+    yield Stack.plan
 
     # Pulumi keeps the old object of a replacement that creates first and has the same ID.
     stack.items["second"] = item("constant", "three", kind="final", creates_first=not stack.is_pulumi)
-    stack.apply().check()
-    assert objects(stack).keys() == {"one", "three"}
+    yield Stack.apply
+    assert objects(stack).keys() - {"note"} == {"one", "three"}
 
+
+# Each group, and the warnings that it expects.
+GROUPS = {
+    (plan_from_another_machine_keeps_the_object, plan_from_another_machine_keeps_a_respelled_object): [SPARED],
+    (planned_replacement_of_a_deleted_object_is_created, constant_id_keeps_working): [],
+}
 
 # Each row, and the warnings that it expects.
 TABLE = {
@@ -628,16 +651,12 @@ TABLE = {
     unwritable_record_fails_nothing: ["Failed to record a create"],
     record_holds_no_value: [],
     replacement_that_overwrites_keeps_the_object: [],
-    plan_from_another_machine_keeps_the_object: [SPARED],
-    plan_from_another_machine_keeps_a_respelled_object: [SPARED],
     delete_fails_if_no_read_shows_its_object: [],
     tainted_replacement_that_overwrites_keeps_the_object: [],
-    planned_replacement_of_a_deleted_object_is_created: [],
     twin_that_overwrites_is_not_stored: [],
-    constant_id_keeps_working: [],
 }
 
-ROWS = [pytest.param(row, id=row.__name__, marks=pytest.mark.warns(*warnings)) for row, warnings in TABLE.items()]
+ROWS = [table_row(row, warnings) for row, warnings in TABLE.items()]
 
 
 @pytest.fixture(scope="module", params=["terraform-package", "terraform-generic", "pulumi-package", "pulumi-generic"])
@@ -652,12 +671,15 @@ def stack(request, session):
 
 
 @pytest.mark.parametrize("row", ROWS)
-@pytest.mark.slow_variants("terraform-generic", "pulumi")
 def test_table(stack, row):
     stack.reset()
-    path(stack, "cache").mkdir(exist_ok=True)
 
     row(stack)
+
+
+@pytest.mark.parametrize("row", [table_row(row, warnings) for group, warnings in GROUPS.items() for row in group])
+def test_shared(stack, row):
+    shared_rows.run(row, next(group for group in GROUPS if row in group), stack)
 
 
 REST = """
@@ -672,8 +694,8 @@ export default new RestResource(defineApi(() => ({ baseUrl: "URL", verifyPath: f
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns(ADOPTION)
-@pytest.mark.slow_variants("pulumi")
 @pytest.mark.parametrize("stack", ["terraform-package", "pulumi-package"], indirect=True)
 def test_object_without_its_secret_is_not_adopted(stack):
     stack.reset()
@@ -688,6 +710,7 @@ def test_object_without_its_secret_is_not_adopted(stack):
     converged(stack)
 
 
+@pytest.mark.guard
 def test_lost_response_of_a_rest_create_stops_once(host):
     with serve() as server:
         source = REST.replace("URL", server.url)

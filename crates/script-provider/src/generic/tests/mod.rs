@@ -5,6 +5,7 @@ pub(crate) mod captured_log;
 mod components;
 mod diagnostics;
 mod example;
+mod keys;
 mod lifecycle;
 mod optional_methods;
 mod planning;

@@ -27,6 +27,8 @@ from scenarios import (
 )
 from stack_keys import use_key_service
 
+pytestmark = pytest.mark.guard
+
 GENERATOR_SWITCHES = {"replaceOnChange", "revisedSecrets", "nestedSecrets", "omitUnchanged"}
 
 

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The parts of `denobridge run` that depend on OpenTofu's flags and log.
 # needs: deno, go_providers, tofu
+# guard
 export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc
 printf 'provider_installation {\n  dev_overrides { "hashicorp/time" = "%s" }\n}\n' \
   "$(dirname "$(readlink -f "$PROGRAMS/terraform-provider-time")")" > "$TF_CLI_CONFIG_FILE"

@@ -1,5 +1,6 @@
 # A whole run of OpenTofu, which does not say when it applies.
 # needs: deno, go_providers, tofu
+# guard
 cp -r "$PROJECT"/tests/cases/integrations/run/{main.tf,network,budget.py,integrations.toml} .
 host=tofu
 . "$SUPPORT/whole_run.sh"

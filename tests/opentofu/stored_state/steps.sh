@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Sensitive marks in OpenTofu's state, which can be encrypted.
 # needs: go_providers, tofu
+# guard
 shared=$PROJECT/tests/cases/integrations/stored_state
 cp "$shared"/{main.tf,backend.py,integrations.toml} .
 export host=tofu

@@ -8,6 +8,7 @@ from harness.pulumi import GoBridgeOrder
 SEED = 18
 
 
+@pytest.mark.guard
 @pytest.mark.warns("may be lost", "a preview might replace it")
 def test_previewed_chain_matches_peers(session):
     comparison = chains.compare(session, SEED, GoBridgeOrder)

@@ -218,7 +218,7 @@ def test_ignored_blocks_match_terraform(session, kubernetes, seed):
         assert pulumi.preview().check().planned == {}
 
 
-@pytest.mark.slow
+@pytest.mark.guard
 @pytest.mark.parametrize("keeps_change", [True, False])
 def test_restoring_ignored_data_is_refused(session, kubernetes, keeps_change):
     name = f"r{BLOCKS.index(RESTORED)}"

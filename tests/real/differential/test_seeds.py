@@ -104,6 +104,7 @@ def test_seeds_cover_every_feature():
     assert FEATURES - covered == set()
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(
     "case", [pytest.param(case, marks=() if case == CI_CASE else pytest.mark.slow) for case in CASES]
 )

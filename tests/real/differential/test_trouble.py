@@ -25,6 +25,7 @@ def case(seed):
     return pytest.param(sequence, id=name, marks=marks)
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("sequence", [case(seed) for seed in SEEDS])
 @pytest.mark.warns("differs from the program in", "The server respelled a value", "The new object cannot be read")
 @pytest.mark.warns("The server ignored a change.*`note`")

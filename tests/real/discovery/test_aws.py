@@ -145,6 +145,7 @@ def test_inline_rules_have_one_owner(tools, ids):
     assert "ingress" not in tools.read("other/imported_2.tf")
 
 
+@pytest.mark.guard
 @pytest.mark.warns("differs from the project's setting")
 def test_existing_project_keeps_its_files_and_names(tools, ids):
     own = 'resource "aws_iam_user" "app" {\nname = "other"\n}\nresource "aws_vpc" "all" {\nfor_each = local.ids\n}\n'
@@ -182,6 +183,7 @@ def test_filters_and_unsearched_types(tools):
     }
 
 
+@pytest.mark.guard
 def test_failed_type_is_not_empty(tools):
     # The first request is for the account's ID, and the second is the first list.
     tools.workspace.gate = RequestHook(lambda count: count != 2)
@@ -258,6 +260,7 @@ def test_scan_survives_a_provider_crash(tools):
     assert "Searched 3 of 3 selected types. 3 to import" in output
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("SIGHUP")
 @pytest.mark.parametrize("name", ["SIGINT", "SIGHUP"])
 def test_interrupt_writes_nothing(tools, name):

@@ -52,6 +52,7 @@ def tools(tools_for):
     return tools_for("aws_vpc")
 
 
+@pytest.mark.guard
 def test_skips_objects_that_another_type_manages(tools, moto):
     document = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]})
     arns = {
@@ -74,6 +75,7 @@ def test_skips_objects_that_another_type_manages(tools, moto):
     assert len(report["objects"]) == 6
 
 
+@pytest.mark.guard
 @pytest.mark.warns("omits a value in `primary_network_interface`")
 def test_instance_owns_its_root_volume(tools, moto):
     (instance,) = moto.aws("ec2", "run_instances", ImageId="ami-12345678", MinCount=1, MaxCount=1)["Instances"]
@@ -97,6 +99,7 @@ def test_list_of_names_has_references(tools, moto):
     assert "groups = [aws_iam_group.devs.name]" in importer.code()
 
 
+@pytest.mark.guard
 def test_environment_variables_stay_secret(tools, moto):
     environment = {"DB_PASSWORD": "hidden-in-pair", "MODE": "fast"}
     for family, variables in (("pair", environment), ("url", {"DB": "postgres://app:hidden-in-url@db/app"})):

@@ -56,7 +56,8 @@ def tools(tools_for, moto):
     return tools_for("aws_vpc")
 
 
-@pytest.mark.parametrize("target", ["terraform", pytest.param("yaml", marks=pytest.mark.slow)])
+@pytest.mark.guard
+@pytest.mark.parametrize("target", ["terraform", "yaml"])
 @pytest.mark.warns("has a placeholder")
 def test_ignores_unreadable_arguments(tools, target):
     tools.write("ids.txt", IDS)
@@ -72,6 +73,7 @@ def test_ignores_unreadable_arguments(tools, target):
     assert [(name.rpartition(".")[2], action) for name, action in importer.changes().items()] == [("billing", "update")]
 
 
+@pytest.mark.guard
 def test_scan_reports_denied_objects_and_respects_ranges(tools, moto, monkeypatch):
     moto.aws("secretsmanager", "create_secret", Name="denied")
     denial = Response(400, [], b'{"__type": "AccessDeniedException"}')

@@ -3,6 +3,8 @@
 import json
 import re
 
+import pytest
+
 from discovery.importer import Importer
 from harness.servers.vault import Vault
 
@@ -30,6 +32,7 @@ def test_document_is_one_plain_variable(own_session, tools_for):
     assert sorted(json.loads(tools.read("project/secrets.auto.tfvars.json")).values()) == sorted(texts.values())
 
 
+@pytest.mark.guard
 def test_list_with_a_known_secret_stays_sensitive(own_session, tools_for):
     vault = own_session.shared(Vault)
     seed = "hidden-seed-value"

@@ -10,6 +10,7 @@ from harness.sandbox import ROOT, denobridge_binary, free_port
 from scripts.host import write_package
 
 
+@pytest.mark.guard
 def test_secret_ids_are_not_printed(tools_for):
     tools = tools_for("random_password")
     tools.write("ids.txt", "random_password Hidden1Value\nrandom_password Hidden2Value\n")
@@ -30,6 +31,7 @@ def test_ids_file_with_any_line_ends(tools_for):
     assert "ids.txt lists no objects" in importer.run("--ids=ids.txt", succeeds=False)
 
 
+@pytest.mark.guard
 def test_url_credentials_are_not_printed(tools_for):
     tools = tools_for()
     source = f"git::https://user:Hidden1Value@localhost:{free_port()}/scripts.git"

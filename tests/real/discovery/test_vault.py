@@ -82,6 +82,7 @@ def test_existing_program_must_declare_new_resources(tools):
     assert importer.changes() == {}
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(
     ("flags", "expected"),
     [
@@ -100,6 +101,7 @@ def test_invalid_input_writes_nothing(tools, flags, expected):
     assert not (tools.root / "project").exists()
 
 
+@pytest.mark.guard
 def test_second_import_respects_managed_objects(tools, vault):
     importer = Importer(tools, "vault")
     importer.write(*SETTINGS, "--ids=ids.txt")
@@ -134,6 +136,7 @@ def test_refers_to_managed_objects(tools, vault, target):
     assert importer.changes() == {}
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("target", ["terraform", "yaml"])
 def test_free_form_text_stays_out_of_the_code(tools, vault, target):
     owner = vault.call("POST", "/v1/identity/entity", {"name": f"owner-{target}"})["data"]["id"]
@@ -151,6 +154,7 @@ def test_free_form_text_stays_out_of_the_code(tools, vault, target):
     assert importer.changes() == {}
 
 
+@pytest.mark.guard
 def test_unreadable_secret_is_a_required_variable(tools, vault):
     vault.call("POST", "/v1/sys/mounts/atlas", {"type": "mongodbatlas"})
     vault.call("POST", "/v1/atlas/config", {"public_key": "public", "private_key": SECRET})
@@ -177,6 +181,7 @@ def test_unreadable_secret_is_a_required_variable(tools, vault):
     assert [has_token(vault, path) for path in logins.values()] == [True, False]
 
 
+@pytest.mark.guard
 def test_stack_waits_for_unreadable_secrets(tools, vault):
     logins = {name: create_login(vault, f"stack-{name}", token) for name, token in [("kept", TOKEN), ("none", "")]}
     tools.write("ids.txt", "".join(f"{LOGIN}.{name} {path}\n" for name, path in logins.items()))

@@ -41,6 +41,7 @@ def test_serde_json_has_its_default_behavior(terraform, workspace):
     assert terraform("output", "-raw", "text") == '33.3 {"kind":"Split","weight":33.3}'
 
 
+@pytest.mark.guard
 def test_numbers_stay_exact_under_terraform(terraform, workspace):
     def write(document):
         numbers = f"[{', '.join(DIGITS)}]"
@@ -83,6 +84,7 @@ def test_pulumi_replaces_a_failed_create_without_an_update(pulumi, workspace):
     assert pulumi.preview().check().planned == {}
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("timeout", ["1s", "60s"])
 def test_pulumi_finishes_a_failed_create(pulumi, workspace, timeout):
     file = workspace.directory / "finished"
@@ -139,6 +141,7 @@ def test_respelled_set_can_be_partly_unknown(terraform, workspace):
     assert "No changes" in terraform("plan")
 
 
+@pytest.mark.guard
 def test_pulumi_reverts_a_failed_update(pulumi, workspace):
     file = workspace.directory / "file"
     for text in ("first", "fail", "first"):
@@ -147,6 +150,7 @@ def test_pulumi_reverts_a_failed_update(pulumi, workspace):
         assert file.read_text() == text
 
 
+@pytest.mark.guard
 @pytest.mark.warns("receives a rounded value")
 def test_numbers_stay_exact_under_pulumi(pulumi):
     # A program cannot write more digits than a double has, so those come from the default.

@@ -28,6 +28,7 @@ resource "postgresql_schema" "stock" {
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns("may be lost")
 def test_first_replacement_recreates_dependents(tools_for):
     tools = tools_for("postgresql_database")
@@ -63,6 +64,7 @@ resource "random_pet" "unrelated" {
 """
 
 
+@pytest.mark.guard
 def test_dependencies_inherit_create_before_destroy(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", CREATE_FIRST)
@@ -92,6 +94,7 @@ resource "random_pet" "queue" {
 """
 
 
+@pytest.mark.guard
 def test_override_files_merge_by_argument(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", OVERRIDDEN)
@@ -197,7 +200,7 @@ resource "local_sensitive_file" "digits" {
 """
 
 
-@pytest.mark.slow
+@pytest.mark.guard
 def test_json_secrets_stay_strings(tools_for):
     tools = tools_for("local_sensitive_file")
     tools.write("tf/main.tf", JSON_SECRETS)
@@ -253,6 +256,7 @@ resource "aws_route_table" "table" {
 """
 
 
+@pytest.mark.guard
 def test_aws_network_keeps_its_rules(tools_for):
     types = ["aws_default_network_acl", "aws_internet_gateway", "aws_route_table", "aws_vpc"]
     tools = tools_for(*types)
@@ -300,6 +304,7 @@ def test_provider_defaults_are_omitted(tools_for):
     assert sorted(properties) == ["assumeRolePolicy", "description", "name", "path"]
 
 
+@pytest.mark.guard
 def test_retained_objects_stay_retained(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", 'resource "random_pet" "kept" {}\n')
@@ -317,6 +322,7 @@ def test_retained_objects_stay_retained(tools_for):
     assert re.findall(r"\w*destroy = \w+", tools.read("out/migrated.tf")) == ["destroy = false"]
 
 
+@pytest.mark.guard
 def test_global_python_is_never_changed(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", 'resource "random_pet" "a" {}\n')

@@ -61,6 +61,7 @@ resource "everything_everything" "inside" {
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns(
     "does not call data",
     "frozen parts keep the old values",

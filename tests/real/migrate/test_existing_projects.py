@@ -72,6 +72,7 @@ def move_to_service(tools, service, backend):
     service.writes.clear()
 
 
+@pytest.mark.guard
 def test_stack_keeps_its_organization(tools, cloud):
     create_project(tools, PET, cloud)
     assert "the project has acme/app/prod" in tools.migrate(*TO_PULUMI, "--stack=prod", succeeds=False)
@@ -84,12 +85,14 @@ def test_stack_keeps_its_organization(tools, cloud):
     assert "no stack is selected" in tools.migrate(*TO_PULUMI, succeeds=False)
 
 
+@pytest.mark.guard
 def test_failed_selection_does_not_fall_back(tools):
     create_project(tools, PET)
     tools.stand_in("pulumi", 'case "$*" in *--show-name*) echo timeout >&2; exit 1 ;; esac\nexec "$real" "$@"')
     assert "timeout" in tools.migrate("to-pulumi", "tf", "pu", succeeds=False)
 
 
+@pytest.mark.guard
 def test_import_uses_the_esc_environment(vault_tools, cloud, production):
     create_project(vault_tools, cloud=cloud)
     cloud.environment = {"environmentVariables": {"VAULT_ADDR": production, "VAULT_TOKEN": TOKEN}}
@@ -109,7 +112,7 @@ def test_import_uses_the_esc_environment(vault_tools, cloud, production):
     assert "defines ESC variables inline" in importer.run(*flags, succeeds=False)
 
 
-@pytest.mark.slow
+@pytest.mark.guard
 @pytest.mark.warns("differs from the project's setting")
 def test_overridden_setting_is_verified(vault_tools, production):
     create_project(vault_tools)
@@ -122,6 +125,7 @@ def test_overridden_setting_is_verified(vault_tools, production):
     assert "would show changes" in importer.run(*flags, succeeds=False)
 
 
+@pytest.mark.guard
 @pytest.mark.warns("belongs to another provider instance")
 def test_object_belongs_to_one_instance(vault_tools, production):
     code = "".join(f'provider "vault" {{\nalias = "{name}"\naddress = "{production}"\n}}\n' for name in ("a", "b"))
@@ -134,6 +138,7 @@ def test_object_belongs_to_one_instance(vault_tools, production):
     assert "1 already managed" in importer.run("--ids=ids", "--alias=b")
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("manifest")
 @pytest.mark.parametrize("evidence", ["state", "manifest"])
 def test_native_package_is_not_replaced(tools, evidence):
@@ -159,6 +164,7 @@ def test_native_package_is_not_replaced(tools, evidence):
     assert "Wrote the stack" in importer.run(*renamed)
 
 
+@pytest.mark.guard
 def test_failure_restores_both_projects(tools_for):
     tools = tools_for(EVERYTHING)
     code = 'variable "tags" { type = list(string) }\nprovider "everything" {\nendpoint = "a"\ntags = var.tags\n}\n'
@@ -185,6 +191,7 @@ def test_failure_restores_both_projects(tools_for):
     assert project_files(tools, "out") == before
 
 
+@pytest.mark.guard
 def test_rehearsal_keeps_objects_with_secrets(tools):
     create_project(tools, "config:\n  database:\n    type: object\n" + PET)
     tools.pulumi("pu", "config", "set", "--path", "--secret", "database.password", "hidden-password")
@@ -294,6 +301,7 @@ def test_new_stack_keeps_the_selection(tools):
     assert tools.run("pulumi", "-C", "pu", "stack", "--show-name").stdout.strip() == "dev"
 
 
+@pytest.mark.guard
 def test_refuses_a_program_that_main_yaml_hides(tools):
     tools.write("pu/Pulumi.yaml", PROJECT + PET.replace("db", "other"))
     tools.write("pu/Main.yaml", PET)

@@ -12,6 +12,7 @@ def encrypted_pets(output: str) -> set[str]:
     return set(re.findall(r'of random_pet\.\w+\["(.*?)"\].*\(secret;', output))
 
 
+@pytest.mark.guard
 def test_only_committed_text_is_readable(tools_for):
     tools = tools_for("random_pet")
     public = {"plain", "link"}
@@ -65,6 +66,7 @@ resource "random_pet" "a" {
 """
 
 
+@pytest.mark.guard
 def test_sensitive_path_stays_hidden(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", SENSITIVE_PATH)
@@ -189,6 +191,7 @@ output "mixed" {
 """
 
 
+@pytest.mark.guard
 def test_secrecy_follows_sources(tools_for):
     tools = tools_for(EVERYTHING, "vault_mount")
     tools.write("tf/main.tf", SOURCES)
@@ -288,6 +291,7 @@ resource "everything_everything" "site" {
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns("secrets will be written to the Terraform state")
 def test_variable_files_are_data_files(tools_for):
     tools = tools_for(EVERYTHING, "local_file")

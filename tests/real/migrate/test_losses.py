@@ -13,6 +13,7 @@ resource "random_pet" "rotated" {
 """
 
 
+@pytest.mark.guard
 def test_lost_behavior_needs_consent(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", LOSSES)

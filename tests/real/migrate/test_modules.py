@@ -35,6 +35,7 @@ def test_round_trip_with_modules(tools_for, language):
     assert tools.instances("back").keys() == tools.instances("tf").keys()
 
 
+@pytest.mark.guard
 def test_refuses_a_stack_that_is_adopting_modules(tools_for):
     tools = tools_for("random_password")
     tools.write("tf/main.tf", 'resource "random_password" "p" {\nlength = 12\n}\n')

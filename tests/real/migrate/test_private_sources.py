@@ -33,6 +33,7 @@ def project_leaks(tools):
     return [path for path in tools.leaks(["hidden-", "HIDDEN-"], "tf/pu") if "/.pulumi/" not in path]
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("typescript")
 @pytest.mark.parametrize("language", PROGRAMS)
 def test_each_value_has_one_key(tools_for, language):
@@ -75,6 +76,7 @@ resource "random_pet" "chosen" {
 """
 
 
+@pytest.mark.guard
 def test_value_that_a_workspace_chooses_keeps_its_key(tools_for):
     tools = test_workspaces.create_workspaces(tools_for, ignored="*.tfvars.json", code=test_workspaces.CODE + CHOSEN)
 
@@ -107,6 +109,7 @@ def test_provider_setting_shares_its_key(tools_for):
     assert set(read_config(tools, "dev")) == {"namespace-copy"}
 
 
+@pytest.mark.guard
 def test_retry_does_not_join_another_projects_stack(tools_for):
     tools = tools_for("random_pet")
     for name in ("first", "second"):
@@ -144,6 +147,7 @@ resource "random_pet" "third" {
 """
 
 
+@pytest.mark.guard
 def test_ignored_code_is_encrypted(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", PUBLIC_CODE)

@@ -46,6 +46,7 @@ def decoded(value):
     return json.loads(value) if isinstance(value, str) else value
 
 
+@pytest.mark.guard
 def test_settings_reach_every_new_stack(tools_for):
     tools = tools_for(EVERYTHING)
     tools.write("tf/main.tf", SETTINGS)
@@ -161,6 +162,7 @@ resource "postgresql_role" "app" {
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns("may override these variables", "select your files with --var-file")
 def test_settings_from_variables_must_find_the_objects(tools_for):
     tools = tools_for("postgresql_role")
@@ -181,6 +183,7 @@ def test_settings_from_variables_must_find_the_objects(tools_for):
     assert tools.stack("pu") == {}
 
 
+@pytest.mark.guard
 def test_shared_default_provider_is_not_reconfigured(tools_for):
     tools = tools_for(EVERYTHING)
     resource = 'resource "everything_everything" "{0}" {{ text = "{0}" }}\n'
@@ -224,6 +227,7 @@ resource "tls_private_key" "key" {
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns("only its current value is copied")
 def test_settings_come_from_the_selected_workspace(tools_for):
     tools = tools_for("random_pet", "tls_private_key", executable="tofu")

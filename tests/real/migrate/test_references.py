@@ -287,6 +287,7 @@ resource "random_id" "client" {
 """
 
 
+@pytest.mark.guard
 def test_indirect_values_are_secret_or_reported(tools_for):
     tools = tools_for("random_pet", "cloudinit_config")
     tools.write("tf/main.tf", INDIRECT)

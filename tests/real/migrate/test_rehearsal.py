@@ -36,6 +36,7 @@ def assert_stops(tools, migration):
     assert "--accept-changes" in output
 
 
+@pytest.mark.guard
 def test_different_program_stops_the_write(tools):
     tools.migrate(*TO_PULUMI, "--target=random_pet.first", "--no-verify")
     with tools.edit_program("pu") as program:
@@ -49,6 +50,7 @@ def test_different_program_stops_the_write(tools):
     assert tools.stack("pu")["second"]["id"] == tools.instances("tf")["random_pet.second"]["attributes"]["id"]
 
 
+@pytest.mark.guard
 def test_different_configuration_stops_the_write(tools):
     tools.migrate(*TO_PULUMI, "--no-verify")
     tools.write("out/main.tf", EXISTING)
@@ -62,6 +64,7 @@ def test_different_configuration_stops_the_write(tools):
     assert tools.instances("out")["random_pet.second"] == tools.instances("tf")["random_pet.second"]
 
 
+@pytest.mark.guard
 def test_taint_excuses_only_its_resource(tools):
     tools.terraform("tf", "taint", "random_pet.first")
     assert changed(tools.migrate(*TO_PULUMI)) == {"first"}
@@ -97,6 +100,7 @@ def backend():
         server.shutdown()
 
 
+@pytest.mark.guard
 def test_remote_backend_receives_one_write(tools, backend):
     tools.migrate(*TO_PULUMI, "--no-verify")
     tools.write("out/main.tf", 'terraform {\n  backend "http" {}\n}\n' + EXISTING)
@@ -114,6 +118,7 @@ def test_remote_backend_receives_one_write(tools, backend):
     assert not (tools.root / "out/terraform.tfstate").exists()
 
 
+@pytest.mark.guard
 def test_rehearsal_uses_the_selected_workspace(tools):
     tools.migrate(*TO_PULUMI, "--no-verify")
     tools.write("out/main.tf", PETS.replace('"prod"', "terraform.workspace"))
@@ -151,6 +156,7 @@ resource "random_pet" "existing" { keepers = { token = var.token } }
 """
 
 
+@pytest.mark.guard
 def test_encrypted_state_stays_encrypted(tools):
     tools.migrate(*TO_PULUMI, "--no-verify")
     tools.executable = "tofu"
@@ -217,6 +223,7 @@ def test_rehearsal_reads_referenced_stacks(tools):
     assert changed(tools.migrate(*TO_PULUMI)) == set()
 
 
+@pytest.mark.guard
 def test_unexportable_key_stops_the_write(tools):
     # Pulumi's Node.js runtime drops this key when it serializes an object.
     tools.write("tf/main.tf", 'resource "random_pet" "first" {\n  keepers = { __proto__ = "a", b = "c" }\n}\n')
@@ -225,6 +232,7 @@ def test_unexportable_key_stops_the_write(tools):
     assert tools.stack("pu") == {}
 
 
+@pytest.mark.guard
 def test_another_value_in_the_source_is_no_excuse(tools):
     tools.migrate(*TO_PULUMI, "--target=random_pet.first", "--no-verify")
     with tools.edit_program("pu") as program:

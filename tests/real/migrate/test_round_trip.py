@@ -66,6 +66,7 @@ def full_cycle(tools, name, edits, *flags, variables=None):
     assert_dependents_first(tools.pulumi_outcome("pu", "destroy").deleted, original)
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(
     ("executable", "passphrase"), [("terraform", True), ("tofu", False)], ids=["terraform", "tofu"]
 )
@@ -275,6 +276,7 @@ resource "denobridge_resource" "{name}" {{
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns("destination folder lacks", "there is no block")
 def test_only_configured_version_is_migrated(tools_for):
     tools = tools_for()

@@ -39,6 +39,7 @@ def edit_stack(tools, change):
     file.write_text(json.dumps(checkpoint))
 
 
+@pytest.mark.guard
 def test_unmovable_instances_block_the_write(tools):
     others = 'resource "terraform_data" "builtin" {}\nresource "random_pet" "newer" {}\n'
     tools.write("tf/main.tf", PETS + PASSWORD + others)
@@ -64,6 +65,7 @@ def test_unmovable_instances_block_the_write(tools):
     assert not (tools.root / "pu").exists()
 
 
+@pytest.mark.guard
 def test_interrupted_and_partial_moves(tools):
     tools.write("tf/main.tf", PETS + PASSWORD + 'resource "terraform_data" "builtin" {}\n')
     tools.create("tf")
@@ -149,6 +151,7 @@ def test_name_map_targets_an_existing_program(tools):
     assert "first" not in tools.stack("pu")
 
 
+@pytest.mark.guard
 @pytest.mark.warns("only one of them moves")
 def test_unmovable_pulumi_resources_are_listed(tools):
     tools.write("tf/main.tf", PETS + PASSWORD + 'resource "random_pet" "d" {}\n')
@@ -181,6 +184,7 @@ def test_unmovable_pulumi_resources_are_listed(tools):
     assert stat.S_IMODE(backup.stat().st_mode) == 0o600
 
 
+@pytest.mark.guard
 def test_a_change_to_the_destination_stops_the_write(tools):
     tools.write("tf/main.tf", PETS)
     tools.create("tf")
@@ -193,6 +197,7 @@ def test_a_change_to_the_destination_stops_the_write(tools):
     assert list(tools.instances("out")) == ["random_password.c"]
 
 
+@pytest.mark.guard
 def test_release_commands_name_the_workspace(tools):
     tools.write("tf/main.tf", PETS)
     tools.create("tf")

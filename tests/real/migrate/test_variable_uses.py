@@ -3,6 +3,8 @@
 import json
 import re
 
+import pytest
+
 from migrate.tools import CLEAN_PREVIEW
 
 SENSITIVE_USES = """
@@ -48,6 +50,7 @@ resource "random_pet" "undecided" { count = length(random_pet.pending.id) }
 """
 
 
+@pytest.mark.guard
 def test_readable_conceals_sensitive_uses(tools_for):
     tools = tools_for("random_pet")
     values = {"region": "north", "salt": "hidden-salt", "site": {"zone": "a", "pepper": "hidden-pepper"}}
@@ -84,6 +87,7 @@ def test_variable_shares_resource_name(tools_for):
     assert "queue-value: var.queue" in tools.migrate("to-pulumi", "tf", "pu")
 
 
+@pytest.mark.guard
 def test_unapplied_blocks_are_listed(tools_for):
     tools = tools_for("random_pet")
     applied = 'resource "random_pet" "first" {}\n'

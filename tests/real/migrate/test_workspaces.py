@@ -46,6 +46,7 @@ def read_config(tools, name):
     return {key.removeprefix("pu:"): setting for key, setting in config.items()}
 
 
+@pytest.mark.guard
 def test_workspaces_share_their_keys(tools_for):
     tools = create_workspaces(tools_for, ignored="prod.*")
 
@@ -61,7 +62,8 @@ def test_workspaces_share_their_keys(tools_for):
     assert [place for place in tools.leaks(["HIDDEN-", "hidden-team"], "tf/pu") if "/backend/" not in place] == []
 
 
-@pytest.mark.parametrize("language", ["python", pytest.param("typescript", marks=pytest.mark.slow)])
+@pytest.mark.guard
+@pytest.mark.parametrize("language", ["python", "typescript"])
 def test_stops_before_a_secret_is_read_as_plaintext(tools_for, language):
     tools = create_workspaces(tools_for, ignored="prod.*")
     assert CLEAN_PREVIEW in migrate(tools, "dev", f"--language={language}")
@@ -97,6 +99,7 @@ resource "random_pet" "merged" {
 """
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("order", [("dev", "prod"), pytest.param(("prod", "dev"), marks=pytest.mark.slow)])
 def test_merged_map_is_one_key_in_every_workspace(tools_for, order):
     tools = create_workspaces(tools_for, ignored="prod.*", code=CODE + MERGED)

@@ -24,6 +24,7 @@ def open_with_unknown_content(open_project, program, sends_events):
     return project
 
 
+@pytest.mark.guard
 def test_review_cannot_wait(open_project):
     project = open_with_unknown_content(open_project, "terraform", sends_events=False)
 
@@ -33,6 +34,7 @@ def test_review_cannot_wait(open_project):
     assert "local_file.copy: cannot decide without `content`: the value is unknown" in result.stdout + result.stderr
 
 
+@pytest.mark.guard
 @pytest.mark.warns("received the plan without")
 def test_plan_has_only_listed_variables(terraform):
     plan = terraform.plan('variable "stage" { default = "prod" }')
@@ -50,6 +52,7 @@ def test_plan_has_only_listed_variables(terraform):
         assert (result.returncode, message in result.stdout + result.stderr) == (code, True), result
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("file", ["tfplan", "plan.json"])
 def test_copy_reads_only_arguments(terraform, file):
     (terraform.directory / "content.ts").write_text(
@@ -132,6 +135,7 @@ def test_allows_a_value_that_is_checked_later(open_project, program, sends_event
     assert "`content`" not in result.stdout + result.stderr
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(("program", "sends_events"), [("terraform", True), ("pulumi", True), ("pulumi", False)])
 def test_blocks_a_value_that_stays_unknown(open_project, program, sends_events):
     project = open_with_unknown_content(open_project, program, sends_events)

@@ -32,6 +32,7 @@ def test_samples_have_the_fields_of_a_run(open_project, include):
     assert {hook: samples[hook] for hook in real} == real
 
 
+@pytest.mark.guard
 def test_events_follow_visibility_settings(terraform):
     terraform.record({"values": "full"}, hooks=["post-plan"])
     [full] = check(terraform)

@@ -42,6 +42,7 @@ def write_data(directory, value):
     return directory / "terraform.tfstate"
 
 
+@pytest.mark.guard
 def test_directory_may_be_a_separate_argument(terraform):
     terraform.record(hooks=["post-plan"], deny="public")
     tofu = new_tofu(terraform)
@@ -52,6 +53,7 @@ def test_directory_may_be_a_separate_argument(terraform):
         assert (result.returncode, state.exists()) == (code, code == 0), result
 
 
+@pytest.mark.guard
 def test_shim_is_noticed_without_the_former_log_line(terraform):
     terraform.record(hooks=["post-plan"])
     state = write_data(terraform.directory, "private")
@@ -71,6 +73,7 @@ def test_wrapping_needs_no_provider_in_show(open_project):
     assert (result.returncode, len(project.objects())) == (0, 2), result
 
 
+@pytest.mark.guard
 @pytest.mark.warns("development overrides")
 def test_bypassed_wrapper_fails_the_run(terraform):
     prepare(terraform)
@@ -82,6 +85,7 @@ def test_bypassed_wrapper_fails_the_run(terraform):
     assert json.loads((terraform.directory / "verdict.json").read_text())["verdict"] == "undecided"
 
 
+@pytest.mark.guard
 @pytest.mark.warns("development overrides")
 def test_reattached_provider_is_not_wrapped(terraform):
     prepare(terraform)
@@ -95,6 +99,7 @@ def test_reattached_provider_is_not_wrapped(terraform):
     assert "TF_REATTACH_PROVIDERS replaces the provider" in result.stderr
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(
     ("command", "way_out"),
     [
@@ -118,6 +123,7 @@ def test_refuses_unknown_syntax(terraform, command, way_out):
     assert (result.returncode, way_out in result.stderr, started.exists()) == (125, True, False), result
 
 
+@pytest.mark.guard
 def test_new_flags_reach_their_half_of_the_apply(terraform):
     terraform.record(hooks=["post-plan"], deny="public")
     program = write_program(terraform, "terraform", NEW_TERRAFORM.format(terraform=tool("bin/terraform")))

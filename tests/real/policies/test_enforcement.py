@@ -28,6 +28,7 @@ def prepare(project, change):
     return {"force": [*project.apply, project.replace], "destroy": [*project.destroy]}.get(change, [*project.apply])
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("pulumi-False", "terraform-True", "tofu-True")
 @pytest.mark.parametrize(("host", "sends_events"), list(itertools.product(HOSTS, (True, False))))
 def test_denied_change_applies_nothing(open_project, host, sends_events):
@@ -79,6 +80,7 @@ def test_each_change_is_reported_once(open_project, host, sends_events):
     assert project.objects() == {}
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", HOSTS)
 @pytest.mark.warns("did not check the command")
 def test_command_that_avoids_the_check_is_refused(open_project, host):
@@ -94,6 +96,7 @@ def test_command_that_avoids_the_check_is_refused(open_project, host):
     assert project.objects() == {}
 
 
+@pytest.mark.guard
 def test_provider_refuses_an_unchecked_command(open_project):
     project = open_project("terraform")
     create(project)
@@ -172,6 +175,7 @@ def test_update_may_skip_a_previewed_replacement(open_project, sends_events):
     assert project.objects()["a.object"] != before["a.object"]
 
 
+@pytest.mark.guard
 def test_policy_covers_adopted_modules(open_project):
     project = open_project("pulumi")
     create(project)

@@ -5,6 +5,8 @@ import json
 
 import pytest
 
+pytestmark = pytest.mark.guard
+
 POLICY = """
 import { fail, integration } from "@denobridge/script-sdk/integration";
 
@@ -23,7 +25,6 @@ def write_policy(project, policy=POLICY, extra=""):
     return {"DENOBRIDGE_INTEGRATIONS": str(file)}
 
 
-@pytest.mark.slow_variants("pulumi")
 @pytest.mark.warns("development overrides")
 @pytest.mark.parametrize("program", ["terraform", "pulumi"])
 def test_discovered_file_needs_consent(open_project, program):
@@ -67,7 +68,6 @@ def test_plain_pulumi_reports_deletions_and_replacements(open_project):
     assert (result.returncode, project.objects()) == (0, {}), result
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flags", [(), ("--skip-preview",)])
 def test_forced_replacement_is_denied_before_its_deletion(open_project, flags):
     project = open_project("pulumi")

@@ -9,6 +9,8 @@ import pytest
 
 from harness.sandbox import TIMEOUT_SECONDS, denobridge_binary
 
+pytestmark = pytest.mark.guard
+
 
 def test_remote_update_is_refused(open_project):
     project = open_project("pulumi", False)

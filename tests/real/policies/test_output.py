@@ -5,6 +5,8 @@ import json
 
 import pytest
 
+pytestmark = pytest.mark.guard
+
 
 def review_run(project, *command, flags=()):
     result = project.run(*command, flags=["--format=json", "--output=review.json", *flags])

@@ -181,6 +181,7 @@ def compare(change, path_name, events, reference):
     yield from compare_proposals(change, expected, proposed, keeps_computed=keeps_computed)
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 5))])
 @pytest.mark.warns("omits the defaults")
 def test_every_path_describes_the_same_change(session, seed):

@@ -92,6 +92,7 @@ def test_guide_reports_pulumi_deployment(open_project):
     assert result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"].endswith("Pulumi.yaml")
 
 
+@pytest.mark.guard
 @pytest.mark.warns("overrides DENOBRIDGE_INTEGRATIONS")
 def test_terragrunt_applies_all_units_or_none(guided):
     def write_unit(unit, name):
@@ -146,6 +147,7 @@ def test_conftest_example(guided):
     assert guided.execute("denobridge", "integrations", "review", "plan.json").stdout.count(DENIAL) == 25
 
 
+@pytest.mark.guard
 @pytest.mark.warns("receives sensitive values in plaintext")
 @pytest.mark.parametrize(
     ("old", "new", "error"),
@@ -168,6 +170,7 @@ def test_conftest_example_needs_matching_rules(terraform, old, new, error):
     assert not error or error in result.stdout + result.stderr
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("folder", ["$TERRAFORM_CLI_PATH", None], ids=["known", "unknown"])
 def test_wrapper_publishes_only_the_users_command(terraform, folder):
     terraform.record(hooks=["post-plan"])
@@ -189,6 +192,7 @@ def test_wrapper_publishes_only_the_users_command(terraform, folder):
     assert terraform.host("state", "list") == "terraform_data.a\n"
 
 
+@pytest.mark.guard
 def test_detected_bypass_fails_the_run(open_project):
     project = open_project("terraform")
     project.record(hooks=["post-plan"])

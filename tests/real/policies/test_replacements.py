@@ -31,6 +31,7 @@ def apply_and_change_source(project):
     project.write(source="new", copy=reference)
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(("old", "new"), [("bad", "good"), ("good", "bad")])
 def test_checks_the_real_value_of_an_ignored_property(open_project, old, new):
     project = open_project("pulumi")
@@ -59,6 +60,7 @@ def test_postpones_a_replacement_that_is_planned_again(open_project):
     assert "`content`" not in result.stdout + result.stderr
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("program", ["terraform", "pulumi"])
 def test_decides_pre_apply_before_the_deletion(open_project, program):
     project = open_project(program)
@@ -73,6 +75,7 @@ def test_decides_pre_apply_before_the_deletion(open_project, program):
     assert (result.returncode, project.objects()) == (1, before)
 
 
+@pytest.mark.guard
 def test_blocks_a_dependent_that_is_deleted_with_its_parent(open_project):
     project = open_project("pulumi")
     project.options["source"] = {"deleteBeforeReplace": True}

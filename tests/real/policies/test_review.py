@@ -12,6 +12,7 @@ DATABASE = 'resource "terraform_data" "database" { triggers_replace = "v1" }\n'
 ALL_STEPS = ("--show-sames", "--show-replacement-steps")
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("tofu")
 @pytest.mark.parametrize("host", ["terraform", "tofu"])
 def test_every_method_gives_the_same_verdict(open_project, host):
@@ -43,7 +44,7 @@ def test_reports_every_violation_once(terraform, mode, code, level):
     assert len(terraform.events()) == 60
 
 
-@pytest.mark.slow
+@pytest.mark.guard
 def test_budgets_add_up(terraform):
     files = [terraform.plan(DATABASE, unit) for unit in ("dev/db", "prod/db")]
     prices = {"currency": "USD", "types": {"terraform_data": {"each": 60}}}
@@ -57,6 +58,7 @@ def test_budgets_add_up(terraform):
     assert "[policy] prod/db: plan-stage-complete: +120.00 USD" in result.stderr
 
 
+@pytest.mark.guard
 def test_events_have_moves_imports_and_removals(terraform):
     terraform.plan(DATABASE + 'resource "terraform_data" "old" {}')
     terraform.host("apply", "tfplan")
@@ -90,6 +92,7 @@ def test_events_have_moves_imports_and_removals(terraform):
     assert terraform.review("plan.json").returncode == 1
 
 
+@pytest.mark.guard
 @pytest.mark.warns("has no events for these hooks")
 @pytest.mark.warns("without the literals")
 def test_provider_settings_are_opt_in(terraform):
@@ -124,6 +127,7 @@ def test_provider_settings_are_opt_in(terraform):
         assert event["redacted"]["provider_config"] == ["proxy[0].password"]
 
 
+@pytest.mark.guard
 @pytest.mark.warns("has no events for these hooks", "receives sensitive values in plaintext")
 @pytest.mark.warns("without the literals")
 def test_plan_document_is_redacted_by_default(terraform):
@@ -159,6 +163,7 @@ def test_plan_document_is_redacted_by_default(terraform):
     assert document(values="full") == json.loads((terraform.directory / "plan.json").read_text())
 
 
+@pytest.mark.guard
 @pytest.mark.warns("has no events for these hooks")
 def test_bad_input_is_undecided(terraform):
     plan = (terraform.directory / terraform.plan(DATABASE)).read_text()
@@ -187,6 +192,7 @@ def test_bad_input_is_undecided(terraform):
     assert "larger than the limit" in terraform.review("bad.json").stdout
 
 
+@pytest.mark.guard
 def test_broken_policy_is_undecided(terraform):
     terraform.plan(DATABASE)
 
@@ -227,6 +233,7 @@ def test_preview_has_the_names_of_a_deployment(open_project, is_bridged, type_na
         assert [step["op"] for step in totals["plan"]["steps"]] == ["same", "same", "delete"]
 
 
+@pytest.mark.guard
 @pytest.mark.warns("has no events for these hooks", "omits the defaults")
 def test_incomplete_preview_is_undecided(open_project):
     project = open_project("pulumi")
@@ -249,6 +256,7 @@ def test_incomplete_preview_is_undecided(open_project):
     assert_undecided("preview.json", "Terraform names of the package local are unknown")
 
 
+@pytest.mark.guard
 @pytest.mark.warns("has no events for these hooks")
 @pytest.mark.warns("without the literals")
 def test_copies_of_sensitive_outputs(terraform):
@@ -303,6 +311,7 @@ def test_saved_plan_names_its_workspace(open_project, host):
     assert project.review("--workspace=prod", "plan.json").returncode == 1
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform", "pulumi"])
 def test_every_event_has_provider_settings(open_project, host):
     project = open_project(host)
@@ -316,6 +325,7 @@ def test_every_event_has_provider_settings(open_project, host):
     assert {str(event.get("provider_config")) for event in project.events()} == {"{}"}
 
 
+@pytest.mark.guard
 def test_preview_of_invalid_program_is_undecided(open_project):
     project = open_project("pulumi")
     project.write(database="${missing.id}")

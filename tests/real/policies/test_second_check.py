@@ -129,6 +129,7 @@ def install(project):
     project.host("init")
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("program", ["terraform", "tofu"])
 def test_unknown_value_is_checked_in_one_run(open_project, program):
     project = open_project(program, False)
@@ -151,6 +152,7 @@ def test_unknown_value_is_checked_in_one_run(open_project, program):
     )
 
 
+@pytest.mark.guard
 @pytest.mark.warns("renamed the rejected plan")
 def test_plan_leaves_the_decision_only_on_request(terraform):
     prepare(terraform, a="public")
@@ -168,6 +170,7 @@ def test_plan_leaves_the_decision_only_on_request(terraform):
     assert (result.returncode, "a.object" in terraform.objects()) == (1, False), result
 
 
+@pytest.mark.guard
 def test_script_keeps_the_checks_of_its_plan(terraform):
     prepare(terraform, a="public")
 
@@ -178,6 +181,7 @@ def test_script_keeps_the_checks_of_its_plan(terraform):
     )
 
 
+@pytest.mark.guard
 def test_change_is_undecided_if_a_shim_bypasses_the_wrapper(terraform):
     prepare(terraform)
     shim = terraform.directory / "terraform"
@@ -190,6 +194,7 @@ def test_change_is_undecided_if_a_shim_bypasses_the_wrapper(terraform):
     assert "a shim replaces TF_CLI_CONFIG_FILE" in result.stderr
 
 
+@pytest.mark.guard
 def test_computed_value_is_not_postponed(terraform):
     prepare(terraform, condition='resource.type === "local_file" && planned_state?.content_md5 === ""')
 
@@ -197,6 +202,7 @@ def test_computed_value_is_not_postponed(terraform):
     assert (result.returncode, (terraform.directory / "terraform.tfstate").exists()) == (1, False), result
 
 
+@pytest.mark.guard
 def test_provisioner_inherits_no_wrapper(terraform):
     prepare(terraform)
     provisioner = 'provisioner "local-exec" { command = "cp $TF_CLI_CONFIG_FILE inherited" }'
@@ -207,6 +213,7 @@ def test_provisioner_inherits_no_wrapper(terraform):
     assert ("dev_overrides" in inherited, "wrappers" in inherited) == (True, False)
 
 
+@pytest.mark.guard
 def test_rule_about_a_name_sees_every_candidate(terraform):
     condition = 'resource.name === "a" && run.root_module === "." && planned_state?.content === "public"'
 
@@ -220,6 +227,7 @@ def test_rule_about_a_name_sees_every_candidate(terraform):
     assert "cannot decide without `resource.address`" in result.stderr
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("throws")
 @pytest.mark.parametrize(
     "rule",
@@ -240,6 +248,7 @@ def test_hook_waits_for_the_value(terraform, rule):
     )
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("tofu")
 @pytest.mark.parametrize("program", ["terraform", "tofu"])
 @pytest.mark.parametrize(("size", "is_allowed"), [(30, True), (31, False)])
@@ -254,6 +263,7 @@ def test_running_total_counts_each_change_once(open_project, program, size, is_a
     assert outcome == (is_allowed,) * 3, result
 
 
+@pytest.mark.guard
 def test_inspected_value_is_checked_again(open_project):
     project = open_project("terraform")
     prepare(project, a="public", condition='inspect(event, "planned_state.content").value === "public"')
@@ -268,6 +278,7 @@ def test_inspected_value_is_checked_again(open_project):
     )
 
 
+@pytest.mark.guard
 def test_total_cannot_wait(terraform):
     prepare(terraform, a="public")
     (terraform.directory / "content.ts").write_text(TOTAL_POLICY)
@@ -277,6 +288,7 @@ def test_total_cannot_wait(terraform):
     assert "a policy with `plan-stage-complete` cannot wait" in result.stderr
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("ambiguous")
 @pytest.mark.parametrize("names", ["a", "ab"], ids=["unique", "ambiguous"])
 def test_second_check_of_a_replacement_has_the_old_object(terraform, names):
@@ -298,7 +310,7 @@ def test_second_check_of_a_replacement_has_the_old_object(terraform, names):
     assert (result.returncode, "was private" in result.stderr, terraform.objects()) == (1, True, before), result
 
 
-@pytest.mark.slow
+@pytest.mark.guard
 def test_preview_leaves_the_decision_only_on_request(open_project):
     project = open_project("pulumi")
     (project.directory / "content.ts").write_text(POLICY.replace("CONDITION", 'planned_state?.content === "public"'))

@@ -21,6 +21,7 @@ def test_run_prints_each_stage_once(open_project, program, mode):
     assert (result.returncode, "-stage-" in result.stdout) == (0, False), result
 
 
+@pytest.mark.guard
 def test_message_is_redacted_in_each_output(terraform):
     terraform.record(hooks=["plan-stage-complete"], note="12 credits for canary-secret")
     plan = terraform.plan(

@@ -56,6 +56,7 @@ def update_with_late_edit(project, previewed, deployed, *, hooks=("post-plan",),
     return project.run("pulumi", *project.apply, "--skip-preview", flags=flags)
 
 
+@pytest.mark.guard
 @both_plugins
 def test_denies_a_value_that_was_unknown(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
@@ -67,6 +68,7 @@ def test_denies_a_value_that_was_unknown(open_project, is_bridged):
     assert (result.returncode != 0, list(project.objects())) == (True, ["source.object"])
 
 
+@pytest.mark.guard
 @both_plugins
 def test_blocks_unpreviewed_deletions(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
@@ -81,6 +83,7 @@ def test_blocks_unpreviewed_deletions(open_project, is_bridged):
         assert ("--no-update-plan" in result.stderr) != is_bridged
 
 
+@pytest.mark.guard
 @both_plugins
 def test_checks_unpreviewed_creations(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
@@ -125,6 +128,7 @@ def test_program_may_differ_from_its_preview(open_project, is_bridged):
     assert result.returncode == 0, result.stdout + result.stderr
 
 
+@pytest.mark.guard
 def test_keeps_the_users_policy_packs(open_project):
     project = open_project("pulumi")
     project.record()
@@ -142,6 +146,7 @@ def test_keeps_the_users_policy_packs(open_project):
     assert (project.directory / "starts").read_text() == "\n" * 4
 
 
+@pytest.mark.guard
 @pytest.mark.warns("may be lost")
 def test_skipped_preview_follows_the_checked_preview(database_project):
     project = database_project

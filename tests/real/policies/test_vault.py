@@ -11,7 +11,7 @@ def up(project, *flags, **resources):
     assert result.returncode == 0, result.stdout + result.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.guard
 def test_update_restores_what_a_replacement_removes(vault_project, session):
     vault_project.use_policy("test", hook="post-plan")
     path = vault_project.workspace.prefix

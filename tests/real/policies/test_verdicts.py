@@ -95,6 +95,7 @@ def test_unknown_value_is_no_violation_and_no_crash(terraform):
     assert terraform.review("tfplan").returncode == 1
 
 
+@pytest.mark.guard
 @pytest.mark.warns("where it is not set")
 def test_crash_after_an_unset_argument_stays_a_crash(terraform):
     write_conflict(terraform, "")
@@ -104,6 +105,7 @@ def test_crash_after_an_unset_argument_stays_a_crash(terraform):
     assert (verdict, "TypeError" in output or "reading 'trim'" in output) == ("undecided", True), output
 
 
+@pytest.mark.guard
 def test_computed_value_stops_before_any_change(open_project):
     project = open_project("terraform")
     project.write(first="text", second="${local_file.first.filename}")
@@ -127,6 +129,7 @@ def write_conflict(project, arguments):
     return state
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -147,6 +150,7 @@ def test_generated_name_is_refused_before_any_change(terraform, arguments):
     assert judge(terraform, "terraform", *terraform.apply)[0] == "allowed"
 
 
+@pytest.mark.guard
 def test_every_client_learns_of_a_generated_name(terraform):
     write_conflict(terraform, 'name_prefix = "acme-"')
     terraform.host("plan", "-out=tfplan")
@@ -178,6 +182,7 @@ def test_naming_rule_of_the_manual_accepts_a_prefix(terraform):
     assert judge(terraform, "terraform", "plan")[0] == "allowed"
 
 
+@pytest.mark.guard
 def test_tags_wait_only_if_the_apply_can_know_them(terraform):
     write_cli_config(terraform.directory / "terraformrc", overrides={"hashicorp/aws": provider_binary("aws").parent})
     settings = PROVIDER_SETTINGS["aws"] | {"region": "us-east-1", "access_key": "test", "secret_key": "test"}
@@ -197,6 +202,7 @@ def test_tags_wait_only_if_the_apply_can_know_them(terraform):
     assert "`tags?.KEY ?? tags_all?.KEY`" in result.stderr
 
 
+@pytest.mark.guard
 @pytest.mark.warns("without the literals")
 def test_scope_covers_a_provider_with_the_same_types(terraform):
     folder = terraform.workspace.session.mkdir("beta")
@@ -254,6 +260,7 @@ def write_component(project, type_name, **properties):
     project.pulumi.write(resources={"source": source, "web": component}, plugins=plugins)
 
 
+@pytest.mark.guard
 def test_policy_checks_the_component_that_it_names(site):
     rule = 'if (state.release.length !== 3) return fail("violation");'
     use_rule(site, "site:index:Chart", rule, scope={"providers": ["local"]})

@@ -7,6 +7,7 @@ from harness.sandbox import provider_binary, tool
 SIZED = 'variable "size" { default = "small" }\nresource "terraform_data" "a" { input = var.size }'
 
 
+@pytest.mark.guard
 def test_shim_must_pass_variables_to_plan_and_apply(terraform):
     terraform.record(hooks=["post-plan"])
     (terraform.directory / "main.tf").write_text(SIZED)
@@ -92,6 +93,7 @@ def test_cached_schemas_give_the_same_events(terraform):
     assert [warm[key] for key in ("planned_state", "redacted")] == [cold[key] for key in ("planned_state", "redacted")]
 
 
+@pytest.mark.guard
 @pytest.mark.warns("no plan has a provider", "omits the defaults")
 def test_pulumi_names_are_undecided(open_project):
     project = open_project("pulumi", False)

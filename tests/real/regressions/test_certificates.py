@@ -230,6 +230,7 @@ def test_accepts_valid_chains_over_tls_1_2(session, key):
     assert connected == [True, True], error
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("name", REFUSED)
 def test_refuses_invalid_chains(session, name):
     reason, chain = REFUSED[name]

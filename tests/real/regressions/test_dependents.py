@@ -10,6 +10,8 @@ from harness.sandbox import ROOT, tool
 from harness.servers.kubernetes import CORE
 from harness.servers.vault import Vault
 
+pytestmark = pytest.mark.guard
+
 AUTH_TYPES = ("vault_auth_backend", "vault_approle_auth_backend_role")
 
 

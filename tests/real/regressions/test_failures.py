@@ -4,6 +4,8 @@ from harness.config import Resource, resource
 from harness.faults import Interrupt, Reject
 from harness.servers.kubernetes import CORE
 
+pytestmark = pytest.mark.guard
+
 DATABASES = "select datname from pg_database where datname like '@%'"
 CLAIM = "kubernetes_persistent_volume_claim_v1"
 # The cluster has no controllers, so the provider creates this claim and then waits in vain for a volume.

@@ -2,9 +2,12 @@
 
 import json
 
+import pytest
+
 from harness.servers.moto import Moto
 
 
+@pytest.mark.guard
 def test_import_keeps_every_rule(project, session):
     pulumi, moto = project("aws_network_acl", "aws_route_table"), session.shared(Moto)
     vpc = moto.aws("ec2", "create_vpc", CidrBlock="10.0.0.0/16")["Vpc"]["VpcId"]

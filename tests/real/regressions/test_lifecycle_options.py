@@ -41,6 +41,7 @@ def remove_stored_order(pulumi, provider):
     pulumi.configure()
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(
     ("plugin", "sdk", "deletes_first"),
     [
@@ -167,6 +168,7 @@ def test_refresh_option_survives_expired_stored_credentials(project):
     assert policy() == "# wanted"
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("setting", ["password", "connect_timeout"])
 def test_changed_client_setting_leaves_drift_alone(project, setting):
     pulumi = project("postgresql_role")

@@ -32,6 +32,7 @@ def types(pulumi):
     return {item["type"] for item in json.loads(pulumi.export())["deployment"]["resources"]}
 
 
+@pytest.mark.guard
 def test_existing_stack_adopts_modules(pulumi):
     pulumi.up(CONFIG).check()
     before = files(pulumi)
@@ -44,6 +45,7 @@ def test_existing_stack_adopts_modules(pulumi):
     assert not files(pulumi)
 
 
+@pytest.mark.guard
 def test_adoption_deletes_a_removed_resource(pulumi):
     pulumi.up(CONFIG).check()
     pulumi.use_options("--modules")
@@ -62,6 +64,7 @@ def test_adoption_with_refresh(pulumi):
     assert files(pulumi) == before
 
 
+@pytest.mark.guard
 def test_stack_drops_modules_with_aliases(pulumi):
     pulumi.use_options("--modules")
     pulumi.up(CONFIG).check()

@@ -37,6 +37,7 @@ def deploy(project):
     return deploy
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("variant", ["alias", "strict", "plan", "previewed plan"])
 def test_previewed_chain_is_replaced(deploy, variant):
     pulumi, changed = deploy(BY_ID)
@@ -58,6 +59,7 @@ def test_previewed_chain_is_replaced(deploy, variant):
     assert DATABASE.read(pulumi.workspace) == ("t", "LATIN1")
 
 
+@pytest.mark.guard
 @pytest.mark.warns("differs from its state")
 def test_dependent_that_the_preview_kept_is_kept(deploy):
     pulumi, changed = deploy(replace(BY_ID, grandchild_uses_id=False))
@@ -68,6 +70,7 @@ def test_dependent_that_the_preview_kept_is_kept(deploy):
     assert outcome.deleted[:2] == ["child", "parent"]
 
 
+@pytest.mark.guard
 @pytest.mark.warns("differs from its state", "a preview might replace it")
 @pytest.mark.parametrize(("flags", "preview"), [(NO_FLAGS, False), (Flags(exclude=("child",)), True)])
 def test_dependent_without_a_previewed_replacement_is_kept(deploy, flags, preview):
@@ -76,6 +79,7 @@ def test_dependent_without_a_previewed_replacement_is_kept(deploy, flags, previe
     assert pulumi.up(changed, flags=flags, preview=preview).check().deleted[0] == "parent"
 
 
+@pytest.mark.guard
 @pytest.mark.warns("differs from its state", "a preview might replace it")
 def test_update_without_a_preview_names_kept_dependents(project):
     pulumi = project("postgresql_database", "random_pet")
@@ -96,6 +100,7 @@ def test_update_without_a_preview_names_kept_dependents(project):
     assert "--replace" in diagnostics
 
 
+@pytest.mark.guard
 def test_replace_on_changes_counts_as_a_previewed_replacement(project):
     pulumi = project("vault_mount", "vault_policy")
     policy = Resource("vault_policy", {"name": "@", "policy": "# ${mount.id}"}, {"replaceOnChanges": ["policy"]})
@@ -117,6 +122,7 @@ def test_missing_dependent_does_not_block_its_replacement(deploy):
     assert DATABASE.read(pulumi.workspace) == ("t", "LATIN1")
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("plugin", ["order", pytest.param("bridge", marks=pytest.mark.slow)])
 def test_third_level_in_another_plugin_follows_the_preview(project, session, plugin):
     types = ("postgresql_database", "postgresql_schema", "random_pet")
@@ -137,6 +143,7 @@ def test_third_level_in_another_plugin_follows_the_preview(project, session, plu
         assert pulumi.up(config(True)).check().deleted == DELETIONS
 
 
+@pytest.mark.guard
 def test_previewed_update_of_a_lost_dependents_user_is_applied(project):
     pulumi = project("vault_auth_backend", "vault_approle_auth_backend_role", "vault_policy")
 
@@ -159,6 +166,7 @@ def test_previewed_update_of_a_lost_dependents_user_is_applied(project):
     assert outcome.planned["policy"] == outcome.applied["policy"] == "update"
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(
     "chain",
     [
@@ -182,6 +190,7 @@ def test_protect_stops_before_any_deletion(deploy, chain):
     assert DATABASE.has_data(pulumi.workspace)
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("options", [{}, {"protect": True}], ids=["plain", "protected"])
 def test_protect_holds_across_packages(project, options):
     pulumi = project("postgresql_database", "postgresql_schema", "random_pet")
@@ -200,6 +209,7 @@ def test_protect_holds_across_packages(project, options):
     assert outcome.deleted == []
 
 
+@pytest.mark.guard
 @pytest.mark.warns("exists only in the state")
 def test_protect_only_warns_beyond_a_state_only_resource(project):
     pulumi = project("postgresql_database", "random_pet", "local_file")
@@ -222,6 +232,7 @@ def test_protect_only_warns_beyond_a_state_only_resource(project):
     assert set(re.findall(r'"(\w+)" has `protect`', outcome.diagnostics)) == {"archive", "copy"}
 
 
+@pytest.mark.guard
 def test_protected_dependent_with_an_updatable_property_is_kept(project):
     pulumi = project("vault_mount", "vault_policy")
     policy = Resource("vault_policy", {"name": "@", "policy": "# ${mount.id}"}, {"protect": True})
@@ -247,6 +258,7 @@ def test_protected_resource_with_an_updatable_property_allows_the_replacement(de
     assert sorted(pulumi.up(changed).check().deleted) == ["child", "parent"]
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("protected", [None, "child"])
 def test_renamed_engine_checks_protection(deploy, session, protected):
     pulumi, changed = deploy(replace(BY_NAME, protected=protected))
@@ -260,6 +272,7 @@ def test_renamed_engine_checks_protection(deploy, session, protected):
     assert ("has `protect`" in repr(events)) == (protected is not None)
 
 
+@pytest.mark.guard
 @pytest.mark.warns("continuing without checking `protect`", "through another plugin")
 def test_unreadable_state_warns_further_along_the_chain(project, session):
     pulumi = project("postgresql_database", "postgresql_schema", "local_file")
@@ -277,6 +290,7 @@ def test_unreadable_state_warns_further_along_the_chain(project, session):
     assert "without checking `protect`" in pulumi.preview().check().diagnostics
 
 
+@pytest.mark.guard
 @pytest.mark.warns('the ID of "role" has changed')
 def test_failed_deletion_after_a_new_id_warns_of_a_refresh(project):
     pulumi = project("postgresql_role", "postgresql_grant")

@@ -30,6 +30,7 @@ def drifted(project):
     return pulumi
 
 
+@pytest.mark.guard
 @pytest.mark.warns(KEPT)
 def test_update_keeps_drift(drifted):
     assert drifted.up(role(5)).check().applied == {}
@@ -43,6 +44,7 @@ def test_update_keeps_drift(drifted):
     assert (drifted.workspace.sql(MEMBERSHIP), drifted.workspace.sql(LIMIT)) == ("t", "30")
 
 
+@pytest.mark.guard
 def test_update_stops_before_overwriting_a_set(drifted):
     drifted.workspace.sql("create role @_audit; create role @_support")
 
@@ -61,6 +63,7 @@ def test_update_stops_before_overwriting_a_set(drifted):
     assert drifted.workspace.sql("select pg_has_role('@', '@_support', 'member')") == "t"
 
 
+@pytest.mark.guard
 @pytest.mark.warns(KEPT, "has outdated values")
 def test_only_configured_drift_is_repaired(project, session):
     pulumi = project("kubernetes_config_map_v1")
@@ -111,6 +114,7 @@ def test_drift_in_the_edited_property_passes(project):
     assert pulumi.up(role(10)).check().applied == {"role": "update"}
 
 
+@pytest.mark.guard
 def test_update_of_a_missing_object_keeps_its_state(project):
     pulumi = project("postgresql_role")
     pulumi.up(role(5), preview=False).check()
@@ -123,6 +127,7 @@ def test_update_of_a_missing_object_keeps_its_state(project):
     assert pulumi.deploy(None, "--refresh").check().applied == {"role": "create"}
 
 
+@pytest.mark.guard
 @pytest.mark.warns("has outdated values")
 @pytest.mark.parametrize("refreshes", [False, True])
 def test_revert_restores_an_unreadable_secret(project, session, refreshes):
@@ -148,6 +153,7 @@ def test_revert_restores_an_unreadable_secret(project, session, refreshes):
     assert pulumi.preview().check().planned == {}
 
 
+@pytest.mark.guard
 def test_misspelled_ignored_path_fails(project):
     pulumi = project("postgresql_role")
     pulumi.up(role(5), preview=False).check()
@@ -170,6 +176,7 @@ def test_large_number_warns_once(project):
     assert "above" not in pulumi.preview().check().diagnostics
 
 
+@pytest.mark.guard
 def test_retry_keeps_its_removals(project, session):
     vault = session.shared(Vault)
     pulumi = project("vault_identity_group_policies")
@@ -211,6 +218,7 @@ def test_former_default_tags_are_not_drift(project, session):
     assert tags == {"team": "core", "use": "audit", "owner": "ops"}
 
 
+@pytest.mark.guard
 @pytest.mark.warns("removed from `defaultTags`", "has outdated values")
 def test_update_keeps_a_default_tag_that_is_now_ignored(project, session):
     pulumi = project("aws_cloudwatch_log_group")

@@ -7,7 +7,7 @@ import pytest
 from harness.config import Resource, resource
 from harness.servers.vault import Vault
 
-pytestmark = pytest.mark.warns("may be lost")
+pytestmark = [pytest.mark.guard, pytest.mark.warns("may be lost")]
 
 
 def store(is_local, *, protect=True):

@@ -5,6 +5,7 @@ from harness.servers.kubernetes import CORE
 from harness.servers.vault import Vault
 
 
+@pytest.mark.guard
 def test_file_survives_replacement(project):
     pulumi = project("local_file")
     for content in ("old", "new"):
@@ -13,6 +14,7 @@ def test_file_survives_replacement(project):
         assert (pulumi.workspace.directory / "file.txt").read_text() == content
 
 
+@pytest.mark.guard
 @pytest.mark.warns("deleting an old object also")
 def test_file_survives_replacement_that_keeps_its_id(project):
     pulumi = project("local_file")
@@ -22,6 +24,7 @@ def test_file_survives_replacement_that_keeps_its_id(project):
         assert (pulumi.workspace.directory / "file.txt").stat().st_mode & 0o777 == int(mode, 8)
 
 
+@pytest.mark.guard
 def test_moved_file_is_deleted_although_its_id_stays(project):
     pulumi = project("local_file")
     for name in ("old.txt", "new.txt"):
@@ -30,6 +33,7 @@ def test_moved_file_is_deleted_although_its_id_stays(project):
     assert [path.name for path in pulumi.workspace.directory.glob("*.txt")] == ["new.txt"]
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("change", ["none", "alias", "upgrade"])
 @pytest.mark.warns("deleting an old object also")
 def test_grant_survives_replacement(project, change):
@@ -48,6 +52,7 @@ def test_grant_survives_replacement(project, change):
         assert granted.split() == tables
 
 
+@pytest.mark.guard
 def test_memberships_survive_a_shifted_list(project):
     pulumi = project("postgresql_grant_role")
     sql = pulumi.workspace.sql
@@ -60,6 +65,7 @@ def test_memberships_survive_a_shifted_list(project):
         assert held.split() == groups
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("content", ["old", "new"])
 def test_file_survives_a_rename_without_an_alias(project, content):
     pulumi = project("local_file")
@@ -69,6 +75,7 @@ def test_file_survives_a_rename_without_an_alias(project, content):
     assert (pulumi.workspace.directory / "file.txt").read_text() == content
 
 
+@pytest.mark.guard
 @pytest.mark.warns("while another resource was deleted")
 def test_removal_of_an_overlapping_grant_only_warns(project):
     pulumi = project("postgresql_grant")
@@ -84,6 +91,7 @@ def test_removal_of_an_overlapping_grant_only_warns(project):
     assert sql("select table_name from information_schema.table_privileges where grantee = '@'") == ""
 
 
+@pytest.mark.guard
 def test_kept_grant_loses_the_privileges_of_the_removed_one(project):
     pulumi = project("postgresql_grant")
     sql = pulumi.workspace.sql
@@ -95,6 +103,7 @@ def test_kept_grant_loses_the_privileges_of_the_removed_one(project):
     assert sql("select privilege_type from information_schema.table_privileges where grantee = '@'") == "SELECT"
 
 
+@pytest.mark.guard
 def test_retained_object_in_the_way_explains_the_recovery(project):
     pulumi = project("postgresql_database")
     for encoding in ("UTF8", "LATIN1"):
@@ -124,12 +133,14 @@ def replace_parent_of_dependent(project, used_attribute):
     return outcome
 
 
+@pytest.mark.guard
 def test_dependent_in_another_provider_is_kept_if_its_value_is_unchanged(project):
     outcome = replace_parent_of_dependent(project, "name")
 
     assert outcome.planned == outcome.applied == {"parent": "replace"}
 
 
+@pytest.mark.guard
 def test_dependent_in_another_provider_is_replaced_if_its_value_changes(project):
     outcome = replace_parent_of_dependent(project, "encoding")
 
@@ -144,6 +155,7 @@ def test_replacement_can_keep_a_nested_name(project, kubernetes):
         assert kubernetes.call("GET", pulumi.workspace.expand(f"{CORE}/secrets/@"))["type"] == kind
 
 
+@pytest.mark.guard
 def test_revoked_membership_stays_revoked(project):
     pulumi = project("postgresql_role", "postgresql_grant_role")
     sql = pulumi.workspace.sql
@@ -157,6 +169,7 @@ def test_revoked_membership_stays_revoked(project):
     assert sql("select count(*) from pg_auth_members where member = '@'::regrole") == "0"
 
 
+@pytest.mark.guard
 def test_forced_replacement_of_the_same_key_fails(project, session):
     pulumi = project("vault_transit_secret_backend_key")
     vault = session.shared(Vault)
@@ -183,6 +196,7 @@ def test_forced_replacement_of_the_same_key_fails(project, session):
     assert signature() != original
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("description", ["old", "new"])
 def test_attribute_that_an_upgrade_adds_replaces_nothing(project, description):
     pulumi = project("vault_aws_secret_backend")

@@ -1,6 +1,10 @@
 import base64
 
+import pytest
+
 from harness.config import resource
+
+pytestmark = pytest.mark.guard
 
 SECRET = "correct-horse-battery"
 

@@ -28,6 +28,7 @@ def key(keeper=ENCODING, **options):
     return Resource("random_id", {"byte_length": 4, "keepers": {"source": keeper}}, options)
 
 
+@pytest.mark.guard
 @pytest.mark.warns("its replacement waits")
 @pytest.mark.parametrize("order", ["create-first", "terraform"])
 def test_unpreviewed_replacement_waits_for_next_update(pulumi, order):
@@ -50,6 +51,7 @@ def test_unpreviewed_replacement_waits_for_next_update(pulumi, order):
     assert "did not change" not in repeated.diagnostics
 
 
+@pytest.mark.guard
 @pytest.mark.warns("but the update replaces it")
 def test_unknown_settings_hide_no_deletion(project):
     pulumi = project("random_password", "postgresql_role", "postgresql_database")
@@ -71,6 +73,7 @@ def test_unknown_settings_hide_no_deletion(project):
     assert "shop" not in stopped.deleted
 
 
+@pytest.mark.guard
 def test_previewed_update_does_not_become_a_deletion(pulumi):
     def orders(limit):
         return resource("postgresql_database", name="@", encoding=ENCODING, connection_limit=limit)
@@ -84,6 +87,7 @@ def test_previewed_update_does_not_become_a_deletion(pulumi):
     assert stopped.applied == {"settings": "update"}
 
 
+@pytest.mark.guard
 @pytest.mark.warns('showed "unseen" as unchanged')
 def test_only_unpreviewed_replacement_waits(pulumi):
     def keys(encoding):
@@ -110,6 +114,7 @@ def test_replacement_proceeds_without_a_record(pulumi, order, preview):
     assert outcome.deleted_first("orders")
 
 
+@pytest.mark.guard
 @pytest.mark.warns("failed to read Pulumi's command line", "may be lost")
 def test_unreadable_command_replaces_no_dependent(pulumi, session):
     wrapper = session.mkdir("wrapper") / "pulumi-resource-terraform-provider"

@@ -35,6 +35,7 @@ def test_data_source_reads_a_file_that_is_not_utf8(project):
     assert pulumi.outputs() == {"content": "//4A"}
 
 
+@pytest.mark.guard
 @pytest.mark.warns("invalid UTF-8")
 def test_object_is_recorded_if_the_response_is_not_utf8(project):
     methods = []

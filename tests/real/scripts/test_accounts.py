@@ -43,6 +43,7 @@ def run(host, *arguments):
     return terraform.outcome(*host.workspace.run([host.executable, arguments[0], "-json", *arguments[1:]]))
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("tenant", ["a", "b"])
 def test_saved_replacement_deletes_only_in_its_account(host, tenant):
     run(host, "plan", "-replace=site_parameter.first", "-out=saved").check()

@@ -26,6 +26,7 @@ def user(fields, update=""):
     return USER.replace("FIELDS", fields).replace("UPDATE", update)
 
 
+@pytest.mark.guard
 @pytest.mark.warns("only recorded")
 @pytest.mark.slow_variants("opentofu")
 def test_first_password_changes_only_an_object_created_without_one(host):
@@ -88,8 +89,9 @@ def test_delete_may_use_an_added_output(host):
     assert load(host, "jobs") == ["queues/jobs", "eu"]
 
 
+@pytest.mark.guard
 @pytest.mark.warns("may still exist", "is tainted")
-@pytest.mark.slow_variants("opentofu", "pulumi")
+@pytest.mark.slow_variants("opentofu")
 def test_delete_warns_after_a_failed_create(host):
     install(host, {"queue": QUEUE.replace("OUTPUTS", "url: z.string()")})
     assert not host.apply({"failing": Instance("Queue", {"name": "failing"})}).ok

@@ -31,6 +31,7 @@ export default resource(z.object({ name: z.string() })).methods({
 """
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform", "pulumi"], indirect=True)
 def test_reported_id_survives(host):
     workspace = host.workspace

@@ -193,6 +193,7 @@ def test_only_object_gets_fullest_example(project):
     assert "hello" in (project.directory / "data/note.a").read_text()
 
 
+@pytest.mark.guard
 @pytest.mark.warns("existing object")
 def test_fails_if_kept_parent_blocks_child(project):
     project.write("new", {"link": Version(methods="delete: undefined,"), "link_child": LINK_CHILD})
@@ -206,6 +207,7 @@ def test_fails_if_kept_parent_blocks_child(project):
     assert project.check("--resource=link_child", earlier="new")["passed"]
 
 
+@pytest.mark.guard
 def test_existing_name_fails_rest_resource(project):
     with serve() as api:
         project.write("new", {}, permissions={"*": ["net"]})
@@ -282,6 +284,7 @@ def test_selects_resource_by_either_name(project, name):
     assert statuses(project.check("--resource", name)) == {"topic.ts": "passed"}
 
 
+@pytest.mark.guard
 def test_reads_git_revision_without_changes(project):
     project.write("repository/infra", {"note": NOTE})
     project.git("init", "--quiet", "repository")
@@ -310,6 +313,7 @@ def test_rejects_invalid_input(project):
     assert "config" in project.check("--config", '{"typo": 1}', earlier="new")["error"]
 
 
+@pytest.mark.guard
 def test_keeps_existing_object(project):
     project.write("old", {"note": NOTE})
     project.write("new", {"note": NOTE})
@@ -321,6 +325,7 @@ def test_keeps_existing_object(project):
     assert project.objects() == ["note.a"]
 
 
+@pytest.mark.guard
 def test_keeps_object_that_only_the_new_version_finds(project):
     project.write("old", {"note": NOTE})
     project.write("new", {"note": Version(NOTE.props, methods='...store.methods("moved"),')})
@@ -332,6 +337,7 @@ def test_keeps_object_that_only_the_new_version_finds(project):
     assert project.objects() == ["moved.a"]
 
 
+@pytest.mark.guard
 @pytest.mark.warns("updated in place")
 def test_existing_singleton_keeps_its_new_props(project):
     with serve() as api:
@@ -356,6 +362,7 @@ def test_earlier_version_inherits_examples(project):
     assert statuses(project.check()) == {"note.ts": "passed"}
 
 
+@pytest.mark.guard
 def test_deletes_object_after_interrupt(project):
     hanging_read = """
         async read({ props, signal }) {

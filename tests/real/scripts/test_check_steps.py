@@ -139,6 +139,7 @@ def test_reports_skipped_steps(workspace: Workspace) -> None:
     assert "✓ probe: parallel" not in result.stderr
 
 
+@pytest.mark.guard
 def test_second_parent_reveals_lost_write(workspace: Workspace) -> None:
     result = probe_membership(workspace, ["ada", "grace"], lock="")
     [report] = json.loads(result.stdout)["resources"]
@@ -189,6 +190,7 @@ def test_fails_only_if_nothing_was_tested(workspace: Workspace) -> None:
     assert "nothing was tested" in json.loads(result.stdout)["error"]
 
 
+@pytest.mark.guard
 @pytest.mark.warns("destroy failed until `temporary` returned", "not exercised")
 @pytest.mark.parametrize(("keywords", "expected"), [("", "delete-failed"), ("examples: [true]", "not-exercised")])
 def test_probe_leaves_no_protected_object(workspace: Workspace, keywords: str, expected: str) -> None:
@@ -199,6 +201,7 @@ def test_probe_leaves_no_protected_object(workspace: Workspace, keywords: str, e
     assert list((workspace.directory / "data").iterdir()) == []
 
 
+@pytest.mark.guard
 @pytest.mark.warns("reveals the secret of `token`")
 def test_marks_outputs_that_repeat_a_secret(workspace: Workspace) -> None:
     script = STORE % (
@@ -214,6 +217,7 @@ def test_marks_outputs_that_repeat_a_secret(workspace: Workspace) -> None:
     assert "first-secret" not in json.dumps(findings)
 
 
+@pytest.mark.guard
 def test_preserves_lock_file(workspace: Workspace) -> None:
     config_file = workspace.directory / "demo/deno.json"
     lock_file = workspace.directory / "demo/deno.lock"

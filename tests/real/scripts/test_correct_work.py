@@ -73,6 +73,7 @@ def thing(name="bug", color="ff0000"):
     return {"main": Instance("Thing", {"name": name, "color": color})}
 
 
+@pytest.mark.guard
 @pytest.mark.warns(RESPELLED, KEPT)
 def test_respelled_value_fails_only_if_an_edit_is_ignored(host, api):
     api.quirks.add("strips_hash")
@@ -89,6 +90,7 @@ def test_respelled_value_fails_only_if_an_edit_is_ignored(host, api):
     assert "x-equality" in refusal
 
 
+@pytest.mark.guard
 @pytest.mark.warns(RESPELLED, "Adopting the existing object")
 def test_interrupted_create_with_a_respelled_value_is_adopted(host, api):
     api.quirks |= {"strips_hash", "fails_after_storing_color"}
@@ -101,6 +103,7 @@ def test_interrupted_create_with_a_respelled_value_is_adopted(host, api):
     assert len(api.things) == 1
 
 
+@pytest.mark.guard
 @pytest.mark.warns("The new object cannot be read")
 def test_create_survives_a_failed_read(host, api):
     api.quirks.add("no_item_read")
@@ -134,6 +137,7 @@ def test_unique_create_waits_for_deletes(host, api):
     assert len(api.things) == 1
 
 
+@pytest.mark.guard
 def test_moved_server_only_needs_the_same_object(host, api):
     install_thing(host)
     host.apply(thing()).check()

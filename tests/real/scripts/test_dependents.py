@@ -19,6 +19,7 @@ export default resource(z.object({ name: z.string(), source: z.string() }).meta(
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns("may be lost")
 def test_dependent_is_deleted_first_unless_it_creates_first(session):
     with Workspace(session, []) as workspace:

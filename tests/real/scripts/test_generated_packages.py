@@ -70,7 +70,6 @@ VAULT_VALUES = {
 }
 
 pytestmark = [
-    pytest.mark.slow,
     pytest.mark.parametrize("host", ["terraform"], indirect=True),
     pytest.mark.warns(
         "not exercised", "a create with(out the| another)", "an update of other props", "partly verified"
@@ -124,6 +123,8 @@ def program(org, text):
     }
 
 
+# This repeats the next test with a larger API.
+@pytest.mark.slow
 def test_gitea_package_erases_no_field(session, host):
     gitea = session.shared(Gitea)
     url = f"http://127.0.0.1:{gitea.port}"
@@ -150,6 +151,7 @@ def test_gitea_package_erases_no_field(session, host):
     host.destroy().check()
 
 
+@pytest.mark.guard
 def test_vault_package_erases_no_field(session, host):
     vault = session.shared(Vault)
     host.workspace.env |= {"SAFE_URL": f"http://127.0.0.1:{vault.port}/v1", "SAFE_TOKEN": TOKEN}

@@ -163,6 +163,7 @@ def test_check_creates_and_removes_parents(host, gitea):
     assert gitea("GET", "/orgs/check") is None
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform", "pulumi"], indirect=True)
 def test_update_keeps_a_changed_password(session, host, gitea):
     name = host.workspace.prefix
@@ -179,7 +180,7 @@ def test_update_keeps_a_changed_password(session, host, gitea):
     assert as_user.call("GET", "/api/v1/user")["full_name"] == "Anna"
 
 
-@pytest.mark.slow
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_check_protects_the_secret_of_a_hook(host, gitea):
     fixes = host.package / "hook.fixes.json"

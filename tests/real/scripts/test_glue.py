@@ -154,6 +154,7 @@ def test_create_change_fail_and_destroy(host, database, service):
     assert tags() == []
 
 
+@pytest.mark.guard
 @pytest.mark.usefixtures("glue")
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_existing_objects_are_refused(host):

@@ -119,6 +119,7 @@ new DatasourceProvider({
 """
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("route", ["direct", "proxy", "tls"])
 @pytest.mark.parametrize("deno", ["deno", "deno-oldest"])
 def test_write_is_sent_once(session, deno, route):
@@ -161,6 +162,7 @@ new DatasourceProvider({
 """
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("False")
 @pytest.mark.parametrize("uses_tls", [False, True])
 def test_node_client_sends_a_write_once(session, uses_tls):
@@ -190,6 +192,7 @@ new DatasourceProvider({
 """
 
 
+@pytest.mark.guard
 def test_write_is_sent_once_to_a_self_signed_authority(session):
     with Workspace(session, []) as workspace:
         context, certificate = create_certificate(workspace, is_authority=True)
@@ -277,6 +280,7 @@ def apply_with_log(host):
     return log.read_text()
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("opentofu")
 @pytest.mark.parametrize("level", ["", "bodies"])
 def test_log_shows_requests_without_credentials(host, server, level):
@@ -318,6 +322,7 @@ export default dataSource(z.object({ url: z.string() }), z.object({ values })).m
 """
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_body_hides_the_sensitive_values_of_the_result(host):
     host.workspace.env["DENOBRIDGE_LOG_HTTP"] = "bodies"

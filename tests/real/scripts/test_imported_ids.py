@@ -5,7 +5,7 @@ import pytest
 from scripts.file_package import install, load, printed, save
 from scripts.host import Instance
 
-pytestmark = pytest.mark.slow_variants("opentofu", "pulumi")
+pytestmark = pytest.mark.slow_variants("opentofu")
 
 TEAM = """\
 export default resource(z.object({ name: z.string() })).methods({
@@ -27,6 +27,7 @@ export default resource(z.object({ name: z.string() })).methods({
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns('returned the ID "(7|second)" from "read"')
 def test_stores_only_a_confirmed_id(host):
     install(host, {"team": TEAM})
@@ -50,6 +51,7 @@ def test_stores_only_a_confirmed_id(host):
     assert sorted(load(host, "deleted")) == ["first", "numbered", "real"]
 
 
+@pytest.mark.slow_variants("opentofu", "pulumi")
 def test_failed_confirmation_names_both_ids(host):
     install(host, {"team": TEAM})
     save(host, "ops", {"id": 7, "name": "ops"})

@@ -10,7 +10,7 @@ from scripts.host import Instance
 from scripts.issuer_api import PLACEHOLDERS, IssuerApi, get_holders
 from scripts.pulumi_host import PulumiHost
 
-pytestmark = pytest.mark.slow_variants("opentofu")
+pytestmark = [pytest.mark.guard, pytest.mark.slow_variants("opentofu")]
 
 USER = """\
 const Props = z.object({ name: z.string(), writeOnly: z.object({ password: z.string() }) });
@@ -28,7 +28,6 @@ def user(name, password):
 
 
 @pytest.mark.warns("Missing option")
-@pytest.mark.slow_variants("opentofu", "pulumi")
 def test_update_needs_omit_unchanged(host):
     install(host, {"user": USER.replace("OPTION", "")})
     host.apply(user("a", "first")).check()
@@ -67,7 +66,6 @@ export default resource(z.object({ name, isHidden: z.boolean() }), z.object({ na
 
 
 @pytest.mark.warns("is tainted", "An output differs from its prop", "The unfinished object was not found")
-@pytest.mark.slow_variants("opentofu", "terraform")
 def test_destroy_reaches_renamed_and_unseen_objects(host):
     install(host, {"token": TOKEN})
     server = host.workspace.directory / "server"
@@ -136,7 +134,6 @@ def install_issuing(host):
     install(host, scripts, config=config, permissions={"*": ["net=127.0.0.1"]}, process="shared")
 
 
-@pytest.mark.slow_variants("opentofu", "pulumi")
 def test_update_repeats_nested_issued_secrets(host, issuer):
     install_issuing(host)
 
@@ -160,7 +157,6 @@ def test_update_repeats_nested_issued_secrets(host, issuer):
         assert fields.get("members") in (None, [{"name": "b", "token": "canary-b"}, {"name": "z"}])
 
 
-@pytest.mark.slow_variants("opentofu", "pulumi")
 def test_update_keeps_the_issued_secret_of_an_import(host, issuer):
     install_issuing(host)
     rows = {"merged-nothing": "Merged", "partial-omit": "Partial", "merged-omit": "Merged"}

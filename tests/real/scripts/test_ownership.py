@@ -11,6 +11,8 @@ import pytest
 from scripts.pulumi_host import PulumiHost
 from scripts.tenant_api import STATE_PATH, TenantApi
 
+pytestmark = pytest.mark.guard
+
 SCRIPT = """\
 import { resource } from "@denobridge/script-sdk";
 import { z } from "zod";

@@ -39,6 +39,7 @@ def install(host, scripts):
     host.install()
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform", "pulumi"], indirect=True)
 def test_serialized_calls_lose_no_write(host):
     locking = MEMBER.replace("LOCK", "await context.lock(file);").replace("OPTIONS", "{}")
@@ -105,6 +106,7 @@ export default new ZodResourceProvider(Props, State, {
 """
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_check_reports_lost_values(host):
     install(host, {"key": KEY})

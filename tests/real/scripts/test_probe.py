@@ -195,6 +195,7 @@ def test_reports_quirk_without_safe_fix(api, check, quirk):
     assert bool(report["leftovers"]) == bool(api.things)
 
 
+@pytest.mark.guard
 def test_replacement_and_default_are_only_proposed(api, check):
     api.quirks = {"ignores_rename", "rejects_null"}
     report = check("--probe", "--fix", script=HAND_WRITTEN)
@@ -215,6 +216,7 @@ def test_default_check_only_warns_about_list_and_removal(api, check):
     assert codes(report, "warning") == ["update-failed", "list-failed", "not-exercised"]
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize(
     ("name", "quirk", "flags", "code"),
     [
@@ -235,6 +237,7 @@ def test_existing_object_is_untouched(api, check, name, quirk, flags, code):
     assert set(api.writes) == ({("POST", "/things")} if code == "takes-over" else set())
 
 
+@pytest.mark.guard
 @pytest.mark.warns("not exercised")
 def test_any_required_string_may_be_the_key(api, check):
     api.quirks = {"returns_existing"}
@@ -248,6 +251,7 @@ def test_any_required_string_may_be_the_key(api, check):
     assert (codes(check(*flags, script=script)), api.writes) == (["already-exists"], [])
 
 
+@pytest.mark.guard
 @pytest.mark.warns("not exercised", "update failed to")
 def test_blanking_a_hidden_prop_is_only_proposed(api, check):
     api.quirks = {"rejects_null"}
@@ -275,6 +279,7 @@ def test_probes_computed_prop_with_one_value(api, check):
     assert finding["fix"]["options"] == {"createOnly": ["site"]}
 
 
+@pytest.mark.guard
 @pytest.mark.warns("only one such object")
 def test_singleton_is_probed_only_when_named(api, check):
     original = {"id": "theirs", "name": "mine", "site": "home", "wiki": True}
@@ -298,6 +303,7 @@ def resource(fields, options="", api="api", examples='{ name: "one" }, { name: "
     return f'new RestResource({api}, {{ path: "/things/{{id}}", props: {props}, fixes, {options} }});'
 
 
+@pytest.mark.guard
 @pytest.mark.warns("not exercised")
 def test_stores_only_proved_constants_as_resets(api, check):
     api.defaults = lambda thing: {
@@ -329,7 +335,7 @@ def test_stores_only_proved_constants_as_resets(api, check):
     assert (stored["verified"], stored["untested"], api.things) == (False, untested, {})
 
 
-@pytest.mark.slow
+@pytest.mark.guard
 @pytest.mark.warns("not exercised")
 def test_create_never_sends_a_learned_value(api, check):
     creates = []
@@ -524,6 +530,7 @@ def test_partial_put_gets_an_empty_reset(api, check, accepts_empty):
     assert stored == (fixed if accepts_empty else {"verified": False})
 
 
+@pytest.mark.guard
 def test_unanswered_example_stops_before_any_write(api, check):
     script = resource("hosts: z.array(z.number())", examples='{ name: "a", hosts: [{ $ask: "a spare host" }] }')
     [finding] = check("--probe", script=script)["findings"]
@@ -553,6 +560,7 @@ def test_fixes_normalized_prop_without_update(api, check):
     assert (report["stored"], codes(report, "warning")) == ({"verified": True, "keywords": keywords}, [])
 
 
+@pytest.mark.guard
 def test_singleton_without_delete_keeps_its_values(api, check):
     original = {"id": "theirs", "name": "mine", "wiki": True}
     api.things["theirs"] = dict(original)
@@ -643,6 +651,7 @@ def test_stores_no_reset_without_update(api, check):
     assert stored == {"verified": True, "keywords": {"wiki": {"x-computed": True}}}
 
 
+@pytest.mark.guard
 def test_derived_value_spares_existing_object(api, check):
     api.quirks = {"returns_existing"}
     api.key = "access"
@@ -665,6 +674,7 @@ def test_unread_prop_is_untested(api, check, is_secret):
     assert ("note" in report["stored"].get("untested", [])) != is_secret
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("resets", [False, True])
 def test_omitting_props_stops_if_the_server_resets_them(api, check, resets):
     if resets:
@@ -674,6 +684,7 @@ def test_omitting_props_stops_if_the_server_resets_them(api, check, resets):
     assert report["stored"].get("options") == ({"omitUnchanged": False} if resets else None)
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("False")
 @pytest.mark.warns("not exercised", "ignored removal at `note`")
 @pytest.mark.parametrize("erases", [False, True])
@@ -706,6 +717,7 @@ def test_probe_continues_after_meeting_its_own_object(api, check):
     assert "note" in report["stored"]["keywords"]
 
 
+@pytest.mark.guard
 def test_public_path_does_not_verify_credentials(api, check):
     with_token = f'defineApi(() => ({{ baseUrl: "{api.url}", lag: 0, auth: {{ token: "unchecked" }} }}))'
     report = check("--probe", "--fix", script=resource("", api=with_token))
@@ -713,12 +725,14 @@ def test_public_path_does_not_verify_credentials(api, check):
     assert (codes(report), report["stored"]) == (["missing-option"], {"verified": False})
 
 
+@pytest.mark.guard
 def test_untestable_patch_merges(api, check):
     report = check("--probe", "--fix", script=resource("", 'update: "PATCH"'))
 
     assert report["stored"] == {"verified": True, "options": {"update": {"method": "PATCH", "merge": True}}}
 
 
+@pytest.mark.guard
 def test_untestable_fact_is_not_stored(api, check):
     script = resource("", 'update: "PUT", unique: ["name"], verifyPath: false', api="bareApi")
     report = check("--probe", "--fix", script=script)
@@ -726,6 +740,7 @@ def test_untestable_fact_is_not_stored(api, check):
     assert (codes(report), report["stored"]) == (["missing-option"] * 2, {"verified": False})
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("is_deleted", [False, True])
 def test_failed_delete_leaves_only_an_existing_object(api, check, is_deleted):
     def delete(key):
@@ -738,6 +753,7 @@ def test_failed_delete_leaves_only_an_existing_object(api, check, is_deleted):
     assert (codes(report), bool(report["leftovers"])) == (["delete-failed"], not is_deleted)
 
 
+@pytest.mark.guard
 def test_output_that_is_returned_once_stays_hidden(api, check):
     api.quirks = {"token_only_once"}
     report = check("--probe", "--fix")

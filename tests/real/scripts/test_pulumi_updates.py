@@ -58,6 +58,7 @@ def deployed(host):
     return host
 
 
+@pytest.mark.guard
 def test_revert_restores_a_nested_secret(deployed):
     assert not deployed.apply(account("rejected")).ok
     assert file_package.load(deployed, "red-alice")["login"] == {"password": "rejected"}
@@ -68,6 +69,7 @@ def test_revert_restores_a_nested_secret(deployed):
     assert deployed.plan(account()).check().planned == {}
 
 
+@pytest.mark.guard
 @pytest.mark.warns("differs from the program")
 def test_update_keeps_drift(deployed):
     stored = file_package.load(deployed, "red-alice")
@@ -93,6 +95,7 @@ def test_update_keeps_drift(deployed):
     assert deployed.apply(account("third")).check().applied == {}
 
 
+@pytest.mark.guard
 @pytest.mark.warns("differs from the program")
 def test_kept_drift_leads_to_no_replacement_or_removal(host):
     file_package.install(host, {"volume": VOLUME})
@@ -115,6 +118,7 @@ def drifting_props(host):
     return [stored["role"], stored["labels"]]
 
 
+@pytest.mark.guard
 def test_update_stops_before_overwriting_a_list(deployed):
     stored = file_package.load(deployed, "red-alice")
     file_package.save(deployed, "red-alice", stored | {"groups": ["theirs"]})

@@ -16,6 +16,8 @@ from scripts.host import Instance
 from scripts.pulumi_host import PulumiHost
 from scripts.queue_api import QueueApi
 
+pytestmark = pytest.mark.guard
+
 # The script passes `signal` to the request that creates, although the manual advises against it.
 SCRIPT = """\
 import { resource } from "@denobridge/script-sdk";

@@ -181,6 +181,7 @@ def generate(seed):
     return Script(f"seed{seed}", f"Seed{seed}", presence, is_nested=random.random() < 0.5, reads=random.random() < 0.6)
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("seeds", batches(), ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
 @pytest.mark.parametrize(
     ("host", "rounds"),
@@ -243,6 +244,7 @@ def test_variable_replaces_edit_of_script(host, reads):
     project.assert_tracks(project.objects())
 
 
+@pytest.mark.guard
 @pytest.mark.slow_variants("opentofu")
 def test_rename_stops_if_an_output_keeps_the_name(host):
     script = Script("member", "Member", reads=False)
@@ -275,6 +277,7 @@ def test_renames_type_and_prop_with_migration(host):
     project.assert_tracks(objects)
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_rename_stops_with_outdated_record(host):
     script = Script("member", "Member")
@@ -295,7 +298,7 @@ def test_rename_stops_with_outdated_record(host):
     assert STOPPED in host.plan(program).diagnostics
 
 
-@pytest.mark.slow
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_missing_object_warns_only_after_a_change(host):
     script = Script("member", "Member")
@@ -309,6 +312,7 @@ def test_missing_object_warns_only_after_a_change(host):
         assert ("may still exist" in "".join(take_unexpected([]))) == warns
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["pulumi"], indirect=True)
 def test_rename_keeps_secret_and_generated_name(host):
     # The generic resource has a `path` too.

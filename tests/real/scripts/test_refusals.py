@@ -11,7 +11,7 @@ from scripts.host import Instance, Output
 from scripts.pulumi_host import PulumiHost
 from scripts.test_http import serve
 
-pytestmark = pytest.mark.slow_variants("opentofu", "pulumi")
+pytestmark = pytest.mark.slow_variants("opentofu")
 terraform_only = pytest.mark.parametrize("host", ["terraform", "opentofu"], indirect=True)
 
 
@@ -39,6 +39,7 @@ export default resource(Props).methods({ create: ({ props, config }) => void sav
 """
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_every_mark_hides_its_value(host):
     host.settings["token"] = "hidden-setting"
@@ -95,6 +96,7 @@ export default resource(z.object({ user: z.number() })).options({ exactIntegers:
 """
 
 
+@pytest.mark.guard
 @terraform_only
 def test_rounded_integer_fails_the_plan(host):
     exact = GRANT.replace("false", "true").replace("z.number()", "z.any()")
@@ -117,6 +119,7 @@ export default resource(Props).options({ omitUnchanged: false }).methods({
 """
 
 
+@pytest.mark.guard
 @terraform_only
 def test_ignored_write_only_value_is_not_sent(host):
     install(host, {"account": ACCOUNT})
@@ -147,6 +150,7 @@ export default resource(Props).methods({
 BUILDER = 'export default resource(z.object({})).methods({ create: () => void save("index", {}) });'
 
 
+@pytest.mark.guard
 def test_replacement_needs_its_contents(host):
     install(host, {"site": SITE, "builder": BUILDER})
     save(host, "index", {})
@@ -176,6 +180,7 @@ export default resource(z.object({}), z.object({ commit: z.string() })).options(
 """
 
 
+@pytest.mark.guard
 def test_failed_check_for_outside_changes_fails_the_plan(host):
     install(host, {"release": RELEASE})
     program = {"a": Instance("Release", {})}
@@ -198,6 +203,7 @@ export default resource(Props).methods({ create: ({ props }) => void save(props.
 """
 
 
+@pytest.mark.guard
 def test_default_that_is_not_constant_fails_the_plan(host):
     install(host, {"area": AREA}, permissions={"*": ["write", "env"]})
     host.workspace.env["AREA_REGION"] = "us"
@@ -226,8 +232,10 @@ export default resource(z.object({ url: z.string(), helper: z.boolean() })).meth
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns("is tainted")
 @pytest.mark.parametrize("is_optional", [False, True])
+@pytest.mark.slow_variants("opentofu", "pulumi-True")
 def test_denied_command_stops_its_create(host, is_optional):
     host.workspace.env["NO_PROXY"] = "127.0.0.1"
     host.settings["permissions"] = {"allow": ["net"], "deny": ["run=true"] if is_optional else []}
@@ -262,6 +270,7 @@ export default resource(z.object({ name: z.string(), secret, ADDED })).methods({
 """
 
 
+@pytest.mark.guard
 @pytest.mark.warns("may change an unreadable prop", "since its SDK was generated")
 def test_first_unreadable_value_replaces_only_a_created_object(host):
     install(host, {"hook": HOOK.replace("ADDED", "")})
@@ -304,6 +313,7 @@ export default resource(z.object({ name: z.string() }), State).methods({ create:
 """
 
 
+@pytest.mark.guard
 @terraform_only
 @pytest.mark.warns("[Dd]eprecated", "^Failed to decode resource from state")
 def test_renamed_output_keeps_its_former_name(host):

@@ -76,6 +76,7 @@ def test_refused_project_can_be_fixed_or_destroyed(host, api):
     assert {stored["note"] for stored in api.users.values()} == {"first", "third"}
 
 
+@pytest.mark.guard
 @pytest.mark.warns("Missing option")
 @pytest.mark.slow_variants("opentofu")
 def test_replacement_is_refused_before_its_delete(host, api):

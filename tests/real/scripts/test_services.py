@@ -279,7 +279,7 @@ def test_one_tunnel_serves_all_calls(host, service):
     assert (host.workspace.directory / "ssh.log").read_text() == "start\nstop\n"
 
 
-@pytest.mark.slow_variants("pulumi")
+@pytest.mark.guard
 @HOSTS
 def test_cloud_sdk_checks_the_account(host, session):
     credentials = host.workspace.directory / "credentials.json"

@@ -116,6 +116,7 @@ def mirror_providers(workspace):
         (folder / provider_binary(name).name).symlink_to(provider_binary(name))
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("role_handover", ["moved", "replace-provider"])
 def test_terraform_hands_objects_to_scripts(workspace, role_handover):
     terraform = Terraform(workspace)
@@ -156,6 +157,7 @@ def test_terraform_hands_objects_to_scripts(workspace, role_handover):
     host.run(host.executable, "plan", "-detailed-exitcode")
 
 
+@pytest.mark.guard
 @pytest.mark.warns("drops the stored outputs")
 def test_pulumi_hands_objects_to_scripts(workspace):
     host = PulumiHost(workspace)

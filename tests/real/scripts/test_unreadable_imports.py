@@ -121,6 +121,7 @@ def named_in_warnings(outcome):
     return names
 
 
+@pytest.mark.guard
 @pytest.mark.warns("has no stored value", "will send the write-only values")
 @pytest.mark.slow_variants("opentofu")
 def test_update_keeps_the_password(host, api):
@@ -152,8 +153,9 @@ NESTED = {
 }
 
 
+@pytest.mark.guard
 @pytest.mark.warns("has no stored value")
-@pytest.mark.slow_variants("opentofu", "pulumi")
+@pytest.mark.slow_variants("opentofu")
 def test_patch_omits_an_unchanged_parent(host, api):
     scripts = {}
     for name, (fields, option) in NESTED.items():

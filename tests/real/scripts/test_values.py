@@ -209,7 +209,7 @@ def assert_server_matches(api, before, objects, step):
     assert not failures, "\n".join(failures)
 
 
-@pytest.mark.slow_variants("pulumi")
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform", "pulumi"], indirect=True)
 @pytest.mark.warns("set `verifyPath` in _api.ts", "Missing option `verifyPath`")
 def test_server_holds_configuration(host):

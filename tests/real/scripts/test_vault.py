@@ -100,6 +100,7 @@ def test_check_has_no_findings(host, vault):
     host.assert_upgrades_from_itself()
 
 
+@pytest.mark.guard
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 @pytest.mark.parametrize("resource_type", ["Secret", "TokenRole"])
 def test_parallel_creates_do_not_overwrite(host, vault, resource_type):

@@ -432,10 +432,11 @@ def create_host(workspace, tool, former):
 
 
 # `Stack.run_step` checks the warnings of each resource.
+@pytest.mark.guard
 @pytest.mark.warns(WRITE_ONLY.pattern, "is tainted because", "drops the stored outputs")
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.parametrize("tool", ["terraform", "pulumi"])
-@pytest.mark.slow_variants("pulumi")
+@pytest.mark.slow_variants("pulumi-failed-create", "pulumi-import", "pulumi-takeover")
 def test_server_has_the_announced_values(session, api, tool, scenario):
     former = {}
     if scenario in ("import", "takeover"):

@@ -1,5 +1,6 @@
 # A stack that was created without the `identifiers` repair survives regenerating its SDK.
 # needs: pulumi
+# guard
 . "$SUPPORT/report.sh"
 provider
 

@@ -1,6 +1,7 @@
 # A secret inside of an object of the provider's configuration: as a literal, as a secret of the stack's configuration and as
 # an output of another resource. The provider gets it, and nothing that is stored or printed has it.
 # needs: pulumi, terraform
+# guard
 . "$SUPPORT/report.sh"
 provider
 under_terraform

@@ -1,5 +1,6 @@
 # One canary through every kind of call. What comes back of it is secret, and it is nowhere in what is stored or printed.
 # needs: pulumi
+# guard
 . "$SUPPORT/report.sh"
 provider
 under_pulumi

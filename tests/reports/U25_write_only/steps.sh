@@ -1,5 +1,6 @@
 # A write-only attribute reaches the provider and is in no state; under Pulumi it is among the inputs, encrypted.
 # needs: pulumi, terraform
+# guard
 . "$SUPPORT/report.sh"
 provider
 both_tools

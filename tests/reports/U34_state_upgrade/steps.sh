@@ -1,5 +1,6 @@
 # Version 0 of a schema is upgraded to version 1 by a provider that takes only the very state that it wrote.
 # needs: pulumi, terraform
+# guard
 . "$SUPPORT/report.sh"
 provider provider-0.json
 under_terraform

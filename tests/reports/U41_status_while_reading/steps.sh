@@ -1,5 +1,6 @@
 # A provider that answers a read with a status, with nothing and by a crash: the object is not taken to be gone.
 # needs: pulumi, terraform
+# guard
 . "$SUPPORT/report.sh"
 provider
 faults() {

@@ -1,6 +1,7 @@
 # The life of foreign providers, of protocol 6 and 5, recorded through a real `pulumi up` and what follows it, and played where
 # neither the providers nor any secret are.
 # needs: go_providers, pulumi
+# guard
 . "$SUPPORT/recorded.sh"
 stack
 for provider in everything classic; do

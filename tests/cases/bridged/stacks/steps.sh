@@ -1,5 +1,6 @@
 # A stack that the Go bridge has made goes on under us as if nothing had happened.
 # needs: go_providers, pulumi
+# guard
 export PULUMI_CONFIG_PASSPHRASE=compat
 ln -s "$PROGRAMS/terraform-provider-time" .
 stack

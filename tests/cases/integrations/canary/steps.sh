@@ -1,6 +1,7 @@
 # Secrets in every position that a resource, a data source or an ephemeral resource has, of a wrapped provider and of our own,
 # and real integrations: what their processes read, what they say of it, and the report have none of them.
 # needs: deno, go_providers, terraform
+# guard
 . "$SUPPORT/recorder.sh"
 export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc TF_VAR_token=canary-token TF_VAR_password=canary-write-only
 mkdir objects

@@ -1,6 +1,7 @@
 # Secrets in every position that resources, data sources and ephemeral resources have under Pulumi, of a bridged provider and of
 # scripts, and real integrations: what their processes read, what they say of it, and the report have none of them.
 # needs: deno, go_providers, pulumi
+# guard
 . "$SUPPORT/recorder.sh"
 ln -s "$PROGRAMS/terraform-provider-everything" .
 stack

@@ -1,6 +1,7 @@
 # However a run ends, its integrations end with it, and whoever can still be told is told why. An interrupt comes as from a
 # terminal: to every process of the run at once.
 # needs: deno, go_providers, procps, terraform
+# guard
 . "$SUPPORT/processes.sh"
 . "$SUPPORT/recorder.sh"
 begin() {

@@ -1,5 +1,6 @@
 # However a deployment ends, its integrations end with it, and whoever can still be told is told why.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/processes.sh"
 . "$SUPPORT/recorder.sh"
 stack

@@ -1,5 +1,6 @@
 # A configuration that lies in the folder, and was not named, starts nothing unless the gate is open.
 # needs: deno, terraform
+# guard
 warnings() { tf plan | grep -E '^(Warning|Error): \[' || echo "nothing said"; }
 started() { if [ -e started ]; then echo "started"; rm started; else echo "not started"; fi; }
 

@@ -1,6 +1,7 @@
 # What an integration is asked about scripts that are data sources and ephemeral resources, under Terraform. Actions need a
 # later Terraform; under Pulumi they are resources (kinds_pulumi).
 # needs: deno, terraform
+# guard
 . "$SUPPORT/recorder.sh"
 export LEASE_TRACE=$PWD/trace
 traced() { [ ! -e trace ] || sort trace | uniq -c | sed 's/^ *//'; rm -f trace; }

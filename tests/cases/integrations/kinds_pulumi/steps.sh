@@ -1,5 +1,6 @@
 # What an integration is asked about scripts that are data sources, ephemeral resources and actions, under Pulumi.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/recorder.sh"
 export LEASE_TRACE=$PWD/trace
 stack

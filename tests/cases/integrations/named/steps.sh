@@ -1,5 +1,6 @@
 # The configuration of the embedded provider names a file of integrations.
 # needs: deno, pulumi, terraform
+# guard
 brief() { grep -oE '(Warning|Error): .*|^Plan: .*' | sort | uniq -c | sed 's/^ *//' | same_run; }
 said() { grep -oE "(error|warning): .*(\[policy\]|integrations).*|4 to create" | sort -u | same_run; }
 same_run() { sed 's|/[0-9-]*\.jsonl|/RUN.jsonl|'; }

@@ -1,5 +1,6 @@
 # A whole run with one set of integrations: two providers under Terraform, and a preview with its update under Pulumi.
 # needs: deno, go_providers, pulumi, terraform
+# guard
 host=terraform
 . "$SUPPORT/whole_run.sh"
 

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Saved plans under `denobridge run`. The OpenTofu case sources this file with its own $host.
 # needs: go_providers, terraform
+# guard
 host=${host:-terraform}
 export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc
 denobridge wrap "$PROGRAMS/terraform-provider-time" --as hashicorp/time --version 0.13.1 --dir "$SANDBOX/mirror" --dev > wrap.txt

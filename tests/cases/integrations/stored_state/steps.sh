@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Sensitive marks apply wherever the backend stores the state. The OpenTofu case sources this file with its own $host.
 # needs: go_providers, terraform
+# guard
 host=${host:-terraform}
 cp "$PROJECT/tests/cases/integrations/saved_plan/gate.py" .
 export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc DENOBRIDGE_INTEGRATIONS=

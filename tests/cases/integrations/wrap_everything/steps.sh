@@ -1,6 +1,7 @@
 # A provider of protocol 6 with this program before it: resources, data sources, ephemeral resources and functions, and what
 # an integration is asked about them.
 # needs: go_providers, terraform
+# guard
 . "$SUPPORT/recorder.sh"
 . "$SUPPORT/wrapped.sh"
 wrapped terraform-provider-everything denobridge/everything 1.0.0

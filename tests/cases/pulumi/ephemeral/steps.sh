@@ -1,5 +1,6 @@
 # An ephemeral resource is opened for the time of a run, renewed, and closed; what comes out of it is secret.
 # needs: pulumi
+# guard
 export KINDS_JOURNAL="$SANDBOX/journal"
 stack
 # How often it is renewed is a matter of time.

@@ -1,5 +1,6 @@
 # Ctrl-C while a script works, and an engine that is killed.
 # needs: deno, pulumi
+# guard
 stack
 begin() {
   rm -f started

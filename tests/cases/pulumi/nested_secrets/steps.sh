@@ -1,5 +1,6 @@
 # A secret inside of something stays one wherever a program passes it on: whole objects, and text made of them.
 # needs: deno, pulumi
+# guard
 stack
 
 step "create"

@@ -1,5 +1,6 @@
 # What a program may say about a resource beside its properties.
 # needs: deno, pulumi
+# guard
 stack
 export RECORD_TRACE=$PWD/trace
 acted() { grep -v modifyPlan trace | sort; : > trace; }

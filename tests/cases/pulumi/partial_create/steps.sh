@@ -1,5 +1,6 @@
 # A create that succeeded before something else failed is never lost.
 # needs: deno, pulumi
+# guard
 stack
 
 step "created, and then an error"

@@ -1,5 +1,6 @@
 # A create that fails is recorded, and played where neither the script nor Deno nor any secret is.
 # needs: deno, pulumi
+# guard
 stack
 quiet pulumi config set --secret password canary-write-only
 quiet pulumi config set --secret denobridge:sensitiveConfig '{"token":"canary-config"}'

@@ -1,5 +1,6 @@
 # Secret props, sensitive state and write-only props: nowhere in clear, in no log, and write-only ones in no output.
 # needs: deno, pulumi
+# guard
 stack
 log() { pulumi "$@" --non-interactive --color never --logtostderr --logflow -v=9; }
 

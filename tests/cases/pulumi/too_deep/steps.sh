@@ -1,5 +1,6 @@
 # A state as deep as can be kept, and one that is deeper: it is left out, and the object can still be deleted.
 # needs: deno, pulumi
+# guard
 stack
 step "as deep as can be"
 quiet pulumi up --yes --skip-preview --non-interactive

@@ -1,5 +1,6 @@
 # What a script made is recorded, however badly it says so; and what can be understood is no error.
 # needs: deno, terraform
+# guard
 record_traffic damaged
 # The plan, which is the same each time, is left out, and so is Deno's own part of a stack.
 apply() { run tf_apply -var "how=$1" | sed -E '/^Terraform used/,/^Plan: /d; /\(ext:/d; s/"id":[0-9]+/"id":N/'; }

@@ -1,5 +1,6 @@
 # Ctrl-C: what is being made may come to its end and is recorded; what takes too long is ended and said to be in doubt.
 # needs: deno, terraform
+# guard
 . "$SUPPORT/processes.sh"
 interrupt() {
   rm -f begun

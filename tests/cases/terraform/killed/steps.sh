@@ -1,5 +1,6 @@
 # Killed hard, Terraform or the provider: nothing that the script is or has started is left one second later.
 # needs: deno, procps, terraform
+# guard
 . "$SUPPORT/processes.sh"
 export TMPDIR="$SANDBOX/tmp"
 mkdir "$TMPDIR"

@@ -1,5 +1,6 @@
 # A create that succeeded before something else failed is never lost.
 # needs: deno, terraform
+# guard
 step "created, and then an error"
 run tf_apply
 on_disk record.json

@@ -1,5 +1,6 @@
 # A run is recorded, and what Terraform asked is asked again where neither the script nor Deno nor any secret is.
 # needs: deno, terraform
+# guard
 export TF_VAR_token=canary-config TF_VAR_password=canary-write-only
 export DENOBRIDGE_RECORD="$SANDBOX/run.jsonl"
 

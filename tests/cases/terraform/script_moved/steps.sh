@@ -1,5 +1,6 @@
 # The script of an object that exists is changed, moved and lost.
 # needs: deno, terraform
+# guard
 cp ../scripts/record.ts ../scripts/rpc.ts .
 quiet terraform apply -auto-approve
 

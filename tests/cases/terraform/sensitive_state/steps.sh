@@ -1,6 +1,7 @@
 # What a script answers as sensitive state is hidden by Terraform and is in no log of ours. `props` are the user's own and
 # not sensitive here, so the token is looked for, which only the script knows.
 # needs: deno, terraform
+# guard
 export TF_LOG=trace TF_LOG_PATH="$SANDBOX/terraform.log"
 
 step "plan and apply show nothing of it"

@@ -1,5 +1,6 @@
 # Write-only props reach the script and are nowhere else.
 # needs: deno, terraform
+# guard
 record_traffic
 # (The password comes by the environment: Terraform logs its own command line.)
 

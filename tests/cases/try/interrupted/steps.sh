@@ -1,5 +1,6 @@
 # Ctrl-C and SIGTERM in the middle of a creation: what it makes is deleted again, or kept in the state file.
 # needs: deno
+# guard
 . "$SUPPORT/processes.sh"
 interrupt() {
   local signal=$1

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Errors and logs name a URL without its password and query.
 # needs: deno, pulumi, terraform
+# guard
 mkdir site
 cat > site/throws.ts <<'TS'
 throw new Error("failed to load");

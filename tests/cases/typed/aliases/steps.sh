@@ -1,5 +1,6 @@
 # From the generic resource to the typed one with aliases: nothing is made again, and no script does anything.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/infra.sh"
 mkdir data
 quiet sdk ./infra

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # A Pulumi preview shows the new value of a constant default, unless it is a secret.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/infra.sh"
 . "$SUPPORT/note.sh"
 

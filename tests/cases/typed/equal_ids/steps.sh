@@ -1,5 +1,6 @@
 # A script's IDs need not be unique: a resource is deleted although another one has its ID.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/infra.sh"
 mkdir one two
 cat > files/entry.ts <<'EOF'

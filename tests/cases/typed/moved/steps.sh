@@ -1,5 +1,6 @@
 # From the generic resource to the typed one with a moved block: nothing is made again, changed or asked for.
 # needs: deno, terraform
+# guard
 . "$SUPPORT/infra.sh"
 mkdir data
 quiet build_with_launcher ./infra --address acme/infra

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # A script receives `config.sensitive` whenever the manifest declares a secret setting, even if the user omits it.
 # needs: deno
+# guard
 mkdir pkg
 cat > pkg/login.ts <<'END'
 import { DatasourceProvider } from "@denobridge/script-sdk";

@@ -1,6 +1,7 @@
 # The life of a resource with write-only secrets of a package of scripts, recorded through a real `pulumi up` and what follows
 # it, each in a process of its own, and played where neither the scripts nor any secret are.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/recorded.sh"
 . "$SUPPORT/infra.sh"
 quiet sdk ./infra

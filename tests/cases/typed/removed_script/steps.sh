@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # A Pulumi preview warns if a script has gone since the last update, because the update cannot delete its resources.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/infra.sh"
 . "$SUPPORT/note.sh"
 

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Under Pulumi, outputs that repeat a secret input or setting are encrypted, and hints do not lead to plaintext settings.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/infra.sh"
 . "$SUPPORT/note.sh"
 note "$title, $owner, size: { type: 'integer', 'x-deprecated': 'Use logs/**/*.gz.' }" '"title"' \

@@ -1,5 +1,6 @@
 # A table and rows that somebody else made. Nobody has said which of their columns hold secrets, so an import reads those that it names.
 # needs: terraform
+# guard
 sql() { python3 -c 'import sqlite3,sys; c = sqlite3.connect("library.db"); [print(*row, sep="|") for row in c.execute(sys.argv[1])]; c.commit()' "$1"; }
 row() { terraform show -json | pick '[r["values"] for r in it["values"]["root_module"]["resources"] if r["type"] == "sqlite_row"]'; }
 sql "CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT NOT NULL, pages INTEGER, reader TEXT, pin TEXT)"

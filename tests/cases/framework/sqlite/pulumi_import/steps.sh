@@ -1,5 +1,6 @@
 # Rows that somebody else made, under Pulumi: an import reads the columns that it names, and no secret of others.
 # needs: pulumi
+# guard
 sql() { python3 -c 'import sqlite3,sys; c = sqlite3.connect("library.db"); [print(*row, sep="|") for row in c.execute(sys.argv[1])]; c.commit()' "$1"; }
 row() { pulumi stack export | pick '[(r["id"], r["inputs"], r["outputs"]) for r in it["deployment"]["resources"] if r["urn"].endswith("Row::'"$1"'")]'; }
 sql "CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER, pin TEXT)"

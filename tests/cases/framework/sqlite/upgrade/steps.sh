@@ -1,5 +1,6 @@
 # A state that version 0 of the schema wrote, when columns were a list of texts.
 # needs: terraform
+# guard
 cp old.tfstate terraform.tfstate
 python3 -c 'import sqlite3; sqlite3.connect("library.db").execute("CREATE TABLE books (id INTEGER PRIMARY KEY, pages INTEGER, title TEXT)")'
 

@@ -58,7 +58,7 @@ def _ensure_in_ci(name: str, variants: list[pytest.Function]) -> None:
 
 
 def _tools(variants: Iterable[pytest.Function]) -> set[str]:
-    words = {word for variant in variants for word in re.split(r"[- ]", _id(variant))}
+    words = {word for variant in variants for word in re.findall("[a-z]+", _id(variant).lower())}
     return {tool for tool, names in _TOOLS.items() if names & words}
 
 

@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from random import Random
 
 import pytest
-
 from harness.config import Resource
 from harness.pulumi import Pulumi
 from harness.servers.kubernetes import CORE
@@ -178,7 +177,8 @@ def contents(kubernetes, tool, block):
     return item | {"labels": metadata.get("labels"), "annotations": metadata.get("annotations")}
 
 
-@pytest.mark.slow
+@pytest.mark.guard
+@pytest.mark.slow_variants("1", "2", "3")
 @pytest.mark.parametrize("seed", range(4))
 def test_ignored_blocks_match_terraform(session, kubernetes, seed):
     random = Random(seed)

@@ -3,11 +3,11 @@
 import json
 
 import pytest
-
 from discovery.importer import Importer
 from harness.servers.state_services import PulumiCloud, TerraformService
 from harness.servers.vault import TOKEN, Vault
 from harness.session import Session
+
 from migrate.tools import CLEAN_PREVIEW, EVERYTHING, changed
 
 PROJECT = "name: app\nruntime: yaml\n"
@@ -139,7 +139,6 @@ def test_object_belongs_to_one_instance(vault_tools, production):
 
 
 @pytest.mark.guard
-@pytest.mark.slow_variants("manifest")
 @pytest.mark.parametrize("evidence", ["state", "manifest"])
 def test_native_package_is_not_replaced(tools, evidence):
     create_project(tools)

@@ -6,7 +6,6 @@ import re
 from random import Random
 
 import pytest
-
 from harness.sandbox import tool
 
 HOSTS = ("terraform", "tofu", "pulumi")
@@ -29,7 +28,7 @@ def prepare(project, change):
 
 
 @pytest.mark.guard
-@pytest.mark.slow_variants("pulumi-False", "terraform-True", "tofu-True")
+@pytest.mark.slow_variants("tofu-True")
 @pytest.mark.parametrize(("host", "sends_events"), list(itertools.product(HOSTS, (True, False))))
 def test_denied_change_applies_nothing(open_project, host, sends_events):
     project, random = open_project(host, sends_events), Random(f"{host} {sends_events}")

@@ -5,7 +5,6 @@ import re
 import shutil
 
 import pytest
-
 from harness.sandbox import ROOT, denobridge_binary, tool
 
 GUIDE = (ROOT / "docs/guides/enforce-a-policy.md").read_text()
@@ -55,6 +54,7 @@ def install_wrapper(project, folder):
     return outputs
 
 
+@pytest.mark.guard
 def test_guide(guided):
     assert_denied(follow(guided, "Review a plan"))
     assert_denied(follow(guided, "Check while you deploy"))
@@ -120,6 +120,7 @@ def test_terragrunt_applies_all_units_or_none(guided):
     assert "[policy] prod/db: terraform_data.database" in guided.run("terragrunt", "run", "--all", "plan").stderr
 
 
+@pytest.mark.guard
 @pytest.mark.warns("overrides DENOBRIDGE_INTEGRATIONS")
 def test_mise(guided):
     pinned = guided.workspace.session.mkdir("pinned")

@@ -3,11 +3,11 @@
 import json
 
 import pytest
-
 from harness.config import PROVIDER_SETTINGS
 from harness.sandbox import provider_binary, tool, write_cli_config
 from harness.servers.moto import Moto
 from harness.workspace import Workspace
+
 from policies.conftest import TerraformProject
 
 POLICY = """
@@ -228,7 +228,6 @@ def test_rule_about_a_name_sees_every_candidate(terraform):
 
 
 @pytest.mark.guard
-@pytest.mark.slow_variants("throws")
 @pytest.mark.parametrize(
     "rule",
     ['{ ...planned_state }.content.includes("public")', 'planned_state.content !== "private"'],
@@ -289,7 +288,6 @@ def test_total_cannot_wait(terraform):
 
 
 @pytest.mark.guard
-@pytest.mark.slow_variants("ambiguous")
 @pytest.mark.parametrize("names", ["a", "ab"], ids=["unique", "ambiguous"])
 def test_second_check_of_a_replacement_has_the_old_object(terraform, names):
     (terraform.directory / "content.ts").write_text(REPLACEMENT_POLICY)
@@ -322,7 +320,8 @@ def test_preview_leaves_the_decision_only_on_request(open_project):
     assert project.run("pulumi", "preview", flags=["--decide-at-apply"]).returncode == 0
 
 
-@pytest.mark.slow
+@pytest.mark.guard
+@pytest.mark.slow_variants("tofu")
 @pytest.mark.parametrize("program", ["terraform", "tofu"])
 def test_bucket_policy_names_its_bucket(session, program):
     with Workspace(session, ["aws_s3_bucket"]) as workspace:

@@ -1,7 +1,6 @@
 """Allowed Pulumi updates of a real server under a hard policy."""
 
 import pytest
-
 from harness.servers.vault import Vault
 
 
@@ -22,6 +21,7 @@ def test_update_restores_what_a_replacement_removes(vault_project, session):
         assert session.shared(Vault).call("GET", f"/v1/auth/{path}/role/app")
 
 
+@pytest.mark.guard
 def test_secret_in_a_json_output_hides_no_neighbour(vault_project):
     vault_project.use_policy("test", hook="post-plan")
     path = vault_project.workspace.prefix

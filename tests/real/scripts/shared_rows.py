@@ -8,37 +8,44 @@ from collections.abc import Callable, Generator, Iterable
 from contextlib import suppress
 from functools import cache
 
+from harness import printed_warnings
 from harness.outcome import Outcome
+
 from scripts.keyed_stack import Stack
 
 type Command = Callable[[Stack], Outcome]
 type Row = Callable[[Stack], Generator[Command, Outcome]]
 
 
-def run(row: Row, group: tuple[Row, ...], stack: Stack) -> None:
-    """Run the group once for each stack. If that fails, only the rows that also fail alone report a failure."""
-    together = _find_error(group, stack)
+def run(row: Row, group: tuple[Row, ...], stack: Stack, warnings: tuple[str, ...] = ()) -> None:
+    """Run the group once for each stack. If that fails, only the rows that also fail alone report a failure.
+
+    `warnings` are the patterns of the warnings that the group may print.
+    """
+    together = _find_error(group, stack, warnings)
     if together is None:
         return
 
-    if alone := _find_error((row,), stack):
+    if alone := _find_error((row,), stack, warnings):
         raise alone
 
-    if not any(_find_error((other,), stack) for other in group):
+    if not any(_find_error((other,), stack, warnings) for other in group):
         together.add_note("Each row of this group passes alone.")
         raise together
 
 
 @cache
-def _find_error(rows: tuple[Row, ...], stack: Stack) -> Exception | None:
+def _find_error(rows: tuple[Row, ...], stack: Stack, warnings: tuple[str, ...]) -> Exception | None:
     stack.reset()
 
     try:
         _run_together(rows, stack)
     except Exception as error:
         return error
+    finally:
+        unexpected = printed_warnings.take_unexpected(warnings)
 
-    return None
+    return AssertionError(f"unexpected warnings: {unexpected}") if unexpected else None
 
 
 def _run_together(rows: Iterable[Row], stack: Stack) -> None:

@@ -1,6 +1,6 @@
 """With the option `id`, a careless script never overwrites, duplicates or revives an object, or loses a write.
 
-`crates/script-provider/src/generic/tests/keys.rs` tests the rules in which no host takes part.
+`crates/script-provider/src/generic/tests/keys.rs` tests more rules in process, as Terraform calls them.
 """
 
 import json
@@ -8,8 +8,8 @@ from dataclasses import replace
 from urllib.parse import quote, unquote
 
 import pytest
-
 from harness.workspace import Workspace
+
 from scripts import shared_rows
 from scripts.file_package import printed
 from scripts.keyed_stack import Item, Stack, table_row
@@ -20,6 +20,7 @@ const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, mil
 const file = (config, ...parts) => encodeURIComponent([config.tenant, ...parts].join("|").toLowerCase());
 
 function get(name) {
+  if (exists(".revoked")) return undefined;
   if (exists(name)) {
     const isHidden = exists(".slow") && Date.now() - Deno.statSync(`server/${name}`).mtime < 2000;
     return isHidden ? undefined : load(name);
@@ -30,6 +31,8 @@ function get(name) {
 }
 
 function del(name) {
+  if (exists(".revoked")) throw new Error("the token is revoked");
+
   save(`.${name}`, { object: load(name), until: Date.now() + 3000 });
   remove(name);
 }
@@ -130,6 +133,9 @@ class Server:
 
     def put(self, name, **fields):
         (self.folder / quote(name)).write_text(json.dumps(fields))
+
+    def delete(self, name):
+        (self.folder / quote(name)).unlink()
 
     def set_fault(self, name):
         (self.folder / f".{name}").touch()
@@ -311,6 +317,25 @@ def added_or_removed_option_changes_nothing(stack, server):
     unchanged(stack)
 
 
+def update_of_a_deleted_object_is_refused(stack, server):
+    stack.items = {"memo": note()}
+    stack.apply().check()
+    server.delete("a|plan")
+
+    stack.items = {"memo": note(text="edited")}
+    refused(stack.apply(refresh=False), "no longer exists")
+    assert server.objects() == {}
+
+
+def failed_delete_keeps_the_object(stack, server):
+    stack.items = {"memo": note()}
+    stack.apply().check()
+    server.set_fault("revoked")
+
+    refused(stack.destroy(), "the token is revoked")
+    assert (stack.ids(), server.texts()) == ({"memo": "plan"}, {"a|plan": "mine"})
+
+
 def waiting_create_does_not_block_a_delete(stack, server):
     stack.items = {"old": note("ops"), "ada": Item("member", {"group": "${old}", "user": "ada"})}
     stack.apply().check()
@@ -403,6 +428,9 @@ TABLE = {
 
 ROWS = [table_row(row, warnings) for row, warnings in TABLE.items()]
 
+# These rules also run in process, which leaves out the code that only Pulumi uses.
+PULUMI_ROWS = (update_of_a_deleted_object_is_refused, failed_delete_keeps_the_object)
+
 
 @pytest.fixture(scope="module", params=["terraform-package", "terraform-generic", "pulumi-package", "pulumi-generic"])
 def stack(request, session):
@@ -418,6 +446,12 @@ def test_table(stack, row):
     stack.install(scripts())
 
     row(stack, Server(stack))
+
+
+@pytest.mark.parametrize("row", [table_row(row) for row in PULUMI_ROWS])
+@pytest.mark.parametrize("stack", ["pulumi-package", "pulumi-generic"], indirect=True)
+def test_pulumi(stack, row):
+    test_table(stack, row)
 
 
 @pytest.mark.parametrize("row", [table_row(row) for row in SHARED_ROWS])

@@ -3,9 +3,9 @@
 import json
 
 import pytest
-
 from harness.sandbox import denobridge_binary
 from harness.workspace import Workspace
+
 from scripts.host import write_package
 from scripts.quirky_api import serve
 
@@ -685,7 +685,6 @@ def test_omitting_props_stops_if_the_server_resets_them(api, check, resets):
 
 
 @pytest.mark.guard
-@pytest.mark.slow_variants("False")
 @pytest.mark.warns("not exercised", "ignored removal at `note`")
 @pytest.mark.parametrize("erases", [False, True])
 def test_learns_what_an_update_does_with_omitted_fields(api, check, erases):

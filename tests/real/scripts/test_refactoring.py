@@ -11,9 +11,9 @@ from itertools import cycle, pairwise
 from random import Random
 
 import pytest
-
 from harness.printed_warnings import take_unexpected
 from harness.sandbox import tool
+
 from scripts.conftest import HOSTS
 from scripts.host import Instance
 from scripts.pulumi_host import PulumiHost
@@ -217,7 +217,8 @@ def test_edits_keep_objects(host, seeds, rounds):
     assert project.objects() == set()
 
 
-@pytest.mark.slow
+@pytest.mark.guard
+@pytest.mark.slow_variants("opentofu")
 @pytest.mark.parametrize("reads", [True, False])
 def test_variable_replaces_edit_of_script(host, reads):
     script = Script("member", "Member", ".optional()", reads=reads)
@@ -263,7 +264,8 @@ def test_rename_stops_if_an_output_keeps_the_name(host):
     project.assert_tracks(objects)
 
 
-@pytest.mark.slow
+@pytest.mark.guard
+@pytest.mark.slow_variants("opentofu")
 def test_renames_type_and_prop_with_migration(host):
     script = Script("member", "Member")
     project = Project(host, {"a": script})

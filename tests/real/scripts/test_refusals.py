@@ -3,9 +3,9 @@
 import json
 
 import pytest
-
 from harness import terraform
 from harness.sandbox import denobridge_binary
+
 from scripts.file_package import install, load, printed, save, write
 from scripts.host import Instance, Output
 from scripts.pulumi_host import PulumiHost
@@ -235,7 +235,6 @@ export default resource(z.object({ url: z.string(), helper: z.boolean() })).meth
 @pytest.mark.guard
 @pytest.mark.warns("is tainted")
 @pytest.mark.parametrize("is_optional", [False, True])
-@pytest.mark.slow_variants("opentofu", "pulumi-True")
 def test_denied_command_stops_its_create(host, is_optional):
     host.workspace.env["NO_PROXY"] = "127.0.0.1"
     host.settings["permissions"] = {"allow": ["net"], "deny": ["run=true"] if is_optional else []}

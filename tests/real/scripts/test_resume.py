@@ -9,9 +9,9 @@ import time
 from contextlib import contextmanager, suppress
 
 import pytest
-
 from harness.sandbox import TIMEOUT_SECONDS
 from harness.workspace import Workspace
+
 from scripts import shared_rows
 from scripts.file_package import install, printed
 from scripts.host import Instance
@@ -620,8 +620,8 @@ def constant_id_keeps_working(stack):
 
 # Each group, and the warnings that it expects.
 GROUPS = {
-    (plan_from_another_machine_keeps_the_object, plan_from_another_machine_keeps_a_respelled_object): [SPARED],
-    (planned_replacement_of_a_deleted_object_is_created, constant_id_keeps_working): [],
+    (plan_from_another_machine_keeps_the_object, plan_from_another_machine_keeps_a_respelled_object): (SPARED,),
+    (planned_replacement_of_a_deleted_object_is_created, constant_id_keeps_working): (),
 }
 
 # Each row, and the warnings that it expects.
@@ -677,9 +677,11 @@ def test_table(stack, row):
     row(stack)
 
 
-@pytest.mark.parametrize("row", [table_row(row, warnings) for group, warnings in GROUPS.items() for row in group])
+@pytest.mark.parametrize("row", [table_row(row) for group in GROUPS for row in group])
 def test_shared(stack, row):
-    shared_rows.run(row, next(group for group in GROUPS if row in group), stack)
+    group = next(group for group in GROUPS if row in group)
+
+    shared_rows.run(row, group, stack, GROUPS[group])
 
 
 REST = """

@@ -1,8 +1,9 @@
 """Rows that share a stack run each command once, and fail under their own names."""
 
 import pytest
-
+from harness import printed_warnings
 from harness.outcome import Outcome
+
 from scripts import shared_rows
 
 
@@ -15,6 +16,7 @@ class FakeStack:
 
     def apply(self):
         self.commands += 1
+        printed_warnings.collect("warning: a false alarm" if "noisy" in self.items else "")
         is_ok = "broken" not in self.items and not {"left", "right"} <= self.items
 
         return Outcome(is_ok, "the apply failed", planned={}, completed=[])
@@ -49,7 +51,7 @@ def test_rows_share_their_commands():
     assert stack.commands == 2
 
 
-@pytest.mark.parametrize("name", ["broken", "wrong"])
+@pytest.mark.parametrize("name", ["broken", "wrong", "noisy"])
 def test_only_the_faulty_row_fails(name):
     assert failing_rows((adding("a"), adding(name), adding("c", applies=2)), FakeStack()) == [1]
 

@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from enum import Enum
 
 import pytest
-
 from harness.config import resource
 from harness.sandbox import ROOT
 from harness.terraform import Terraform
 from harness.workspace import Workspace
+
 from scripts.host import Instance, Variable
 from scripts.pulumi_host import PulumiHost
 from scripts.terraform_host import TerraformHost
@@ -436,7 +436,6 @@ def create_host(workspace, tool, former):
 @pytest.mark.warns(WRITE_ONLY.pattern, "is tainted because", "drops the stored outputs")
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.parametrize("tool", ["terraform", "pulumi"])
-@pytest.mark.slow_variants("pulumi-failed-create", "pulumi-import", "pulumi-takeover")
 def test_server_has_the_announced_values(session, api, tool, scenario):
     former = {}
     if scenario in ("import", "takeover"):

@@ -48,7 +48,7 @@ const REENCODED_CASES: [&str; 2] = ["pulumi/secrets", "terraform/life_cycle"];
 /// The cases that have their own `cargo xtask` commands.
 const SEPARATE_CASE_PREFIXES: [&str; 2] = ["browser/", "peers/"];
 
-/// The line of `steps.sh` that marks a guard against lost data, a leak or a skipped policy.
+/// Starts the line of `steps.sh` that marks a guard against lost data, a leak or a skipped policy.
 const GUARD_LINE: &str = "# guard";
 
 /// A part of the tests. `.ci/run` runs the first two.
@@ -100,7 +100,7 @@ pub(super) fn ensure_guards_in_ci(project: &Project, cases: &TestBinary) -> Resu
         let Some(file) = steps_file(project, &case.name) else { continue };
 
         ensure!(
-            !fs::read_to_string(file)?.lines().any(|line| line.trim_end() == GUARD_LINE),
+            !fs::read_to_string(file)?.lines().any(|line| line.to_lowercase().starts_with(GUARD_LINE)),
             "CI does not run the guard {}\nhint: remove it from slow_cases.rs; a guard cannot need the Go bridge",
             case.name
         );
@@ -161,7 +161,7 @@ mod tests {
 
         check("pulumi/secrets", "# guard\n").unwrap();
         check("install/dist", "true\n").unwrap();
-        let error = check("install/dist", "# guard\ntrue\n").unwrap_err();
+        let error = check("install/dist", "# guard: secrets\ntrue\n").unwrap_err();
         assert!(error.to_string().starts_with("CI does not run the guard install/dist"), "{error}");
     }
 }

@@ -52,7 +52,6 @@ pub(super) const SLOW_CASES: &[&str] = &[
     "manual/generated_code",
     "manual/generic-provider",
     "manual/import",
-    "manual/library",
     "manual/migrate",
     "manual/packages",
     "manual/permissions",
@@ -127,9 +126,7 @@ pub(super) const SLOW_CASES: &[&str] = &[
     "try/typed",
     "typed/changes",
     "typed/checkouts",
-    "typed/data_files",
     "typed/delete_permission",
-    "typed/embedded",
     "typed/exact_types",
     "typed/generic_entry",
     "typed/git_source",
@@ -145,7 +142,6 @@ pub(super) const SLOW_CASES: &[&str] = &[
     "typed/release_npm_versions",
     "typed/release_read_only_home",
     "typed/relocated",
-    "typed/remote",
 ];
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 # examples/dns as its README says: every kind of script.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/dns_host.sh"
 stack
 quiet pulumi config set host "$host"

@@ -1,5 +1,6 @@
 # examples/dns as its README says: every kind of script that this Terraform has.
 # needs: deno, terraform
+# guard
 . "$SUPPORT/dns_host.sh"
 export TF_VAR_api=http://$host TF_VAR_token="open sesame"
 sed 's|brad-jones/denobridge|denobridge.invalid/local/denobridge|' "$TF_CLI_CONFIG_FILE" > "$SANDBOX/local.tfrc"

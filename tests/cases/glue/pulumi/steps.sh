@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Scripts take over from a dynamic provider and a command, omit methods and follow outside changes.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/glue.sh"
 stored() { exported "$@" | pick '{r["id"]: {k: v for k, v in r["outputs"].items() if k[0] != "_"} for r in it["resources"] if r["type"].startswith("glue:")}'; }
 quiet pulumi package gen-sdk "$PROGRAMS/pulumi-resource-denobridge" --language yaml --out sdks -- ./glue

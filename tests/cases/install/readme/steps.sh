@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The examples of the README and of the tutorial run as written, outside the checkout.
 # needs: deno, pulumi, terraform
+# guard
 # shellcheck source=tests/support/new_user.sh
 . "$SUPPORT/new_user.sh"
 unset PULUMI_CONFIG_PASSPHRASE PULUMI_OPTION_SECRETS_PROVIDER

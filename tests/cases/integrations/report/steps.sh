@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The report lists a misconfigured policy and a failed create, and honours its `values` setting.
 # needs: deno, terraform
+# guard
 export DENOBRIDGE_INTEGRATIONS=$PWD/integrations.toml
 rows() { sed -n '/id="resources"/,/<\/table>/p' report/*.html | grep '<td>' | sed 's|</td>|;|g; s/<[^>]*>//g' | cut -d ';' -f 1-3; }
 

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Pulumi stores a map with one secret entry as one secret. The other entries must stay visible to policies.
 # needs: go_providers, pulumi
+# guard
 cp "$PROJECT/tests/cases/integrations/saved_plan/gate.py" .
 quiet pulumi package gen-sdk "$PROGRAMS/pulumi-resource-denobridge" --language yaml --out sdks --non-interactive \
   -- "$PROGRAMS/terraform-provider-time"

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # needs: deno, pulumi, terraform, tofu
+# guard
 # shellcheck source=tests/support/manual.sh
 . "$SUPPORT/manual.sh"
 

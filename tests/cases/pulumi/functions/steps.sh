@@ -1,5 +1,6 @@
 # What is a function in Pulumi: a data source, functions and a list.
 # needs: pulumi
+# guard
 stack
 quiet pulumi config set --secret phrase "open sesame"
 

@@ -1,5 +1,6 @@
 # Every kind of script in one program.
 # needs: deno, pulumi
+# guard
 export LEASE_TRACE=$PWD/trace
 stack
 pulumi config set --path denobridge:config.shelf books

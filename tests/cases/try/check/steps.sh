@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # `denobridge check` against a service that normalises values. naive.ts lacks the keywords that fixed.ts declares.
 # needs: deno
+# guard
 echo 'import { serveResource } from "../../scripts/normalising.ts"; await serveResource(false);' > pkg/naive.ts
 sed s/false/true/ pkg/naive.ts > pkg/fixed.ts
 check=(denobridge check --yes --allow-requested)

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # needs: deno
+# guard
 mkdir jobs site "$SANDBOX/scratch"
 cp "$SCRIPTS/rpc.ts" pkg/_rpc.ts
 

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The columns are get, has, process.env, delete and set.
 # needs: deno
+# guard
 cp "$SCRIPTS/rpc.ts" _rpc.ts
 
 # Cargo sets these variables, with which Deno refuses a grant for a single program.

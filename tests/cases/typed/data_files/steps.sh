@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # A script reads its data files however the package is shipped, and needs only a grant that works on every machine.
 # needs: deno, pulumi, terraform
+# guard
 # shellcheck source=tests/support/dependencies.sh
 . "$SUPPORT/dependencies.sh"
 export XDG_CACHE_HOME=$SANDBOX/cache

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The SDK of a component or a library carries its scripts. The consuming project still grants the permissions.
 # needs: deno, pulumi
+# guard
 # shellcheck source=tests/support/greeter.sh
 . "$SUPPORT/greeter.sh"
 generate() { pulumi package gen-sdk "$PROGRAMS/pulumi-resource-denobridge" --language yaml --out sdks -- "$@"; }

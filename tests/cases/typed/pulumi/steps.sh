@@ -1,5 +1,6 @@
 # The fixture `infra` as a Pulumi package: every kind of component, with names and types of its own.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/infra.sh"
 mkdir -p data/zones
 echo '{"serial":1,"records":[{"name":"www","type":"A","value":"192.0.2.1"}]}' > data/zones/example.org.json

@@ -1,5 +1,6 @@
 # A package at a URL. Its SDK keeps what it was made of, down to the modules that scripts import: other code is never run.
 # needs: deno, pulumi
+# guard
 . "$SUPPORT/infra.sh"
 mkdir site
 cp "$SCRIPTS/rpc.ts" site

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Failed creates and provider settings in a typed package, under Terraform and Pulumi.
 # needs: deno, pulumi, terraform
+# guard
 export XDG_CACHE_HOME=$SANDBOX/cache TF_CLI_CONFIG_FILE=$PWD/tfrc
 cp -R "$PROJECT/libraries" "$SANDBOX"
 sed -i "s|\"[./]*/libraries/typescript|\"$(realpath --relative-to=pkg "$SANDBOX")/libraries/typescript|" pkg/*.ts

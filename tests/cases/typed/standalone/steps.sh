@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # A standalone release runs with loopback only, an empty home folder and no Deno on PATH.
 # needs: deno, oldest_deno, pulumi, terraform, tofu, user_namespaces
+# guard
 # shellcheck source=tests/support/dependencies.sh
 . "$SUPPORT/dependencies.sh"
 put demo/LICENSE "The license of demo"

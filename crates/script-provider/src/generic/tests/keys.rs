@@ -1,4 +1,4 @@
-//! The rules of the option `id` in which no host takes part. `tests/real/scripts/test_keys.py` has the others.
+//! Rules of the option `id` that need no kill and no stored state. `tests/real/scripts/test_keys.py` has the others.
 
 use std::fs;
 use std::path::PathBuf;

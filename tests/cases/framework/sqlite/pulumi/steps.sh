@@ -1,5 +1,6 @@
 # The same provider under Pulumi: tables, rows and a query.
 # needs: pulumi
+# guard
 sql() { python3 -c 'import sqlite3,sys; [print(*row, sep="|") for row in sqlite3.connect("library.db").execute(sys.argv[1])]' "$1"; }
 # The id of a provider is another one in each run.
 previewed() { pu_preview "$@" | sed -E 's/::[0-9a-f]{8}-[0-9a-f-]{27}/::[ID]/'; }

@@ -1,5 +1,6 @@
 # A list resource, import by identity and an action of a provider written with the framework.
 # needs: terraform
+# guard
 sql() {
   python3 -c '
 import sqlite3, sys

@@ -168,6 +168,8 @@ fn output_filters() -> Result<Vec<(Regex, &'static str)>> {
         // Pulumi's YAML host colours its errors even when colours are disabled.
         (r"\x1b\[[0-9;]*m", ""),
         (TIMING_LINE_PATTERN, ""),
+        // Pulumi downloads its YAML host, unless it finds one on PATH.
+        (r"(?m)^ *warning: using pulumi-language-yaml from \$PATH.*\n", ""),
         (r"after [0-9]+(\.[0-9]+)?m?[0-9]*s", "after [TIME]"),
         (r"\([0-9]+(\.[0-9]+)?s\)", "([TIME])"),
         (r"Duration: [0-9ms]+", "Duration: [TIME]"),

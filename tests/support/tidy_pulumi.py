@@ -11,7 +11,8 @@ LEFT_OUT = re.compile(
     r"^(View (Live|in Browser).*|(Updating|Previewing|Refreshing|Destroying|Importing|Previewing \S+) \(dev\).*|"
     r"@ (updating|previewing|refreshing|destroying|importing).*|"
     r"The resources in the stack have been deleted.*|If you want to remove the stack.*|"
-    r"(\S+ )?warning: using pulumi-resource-\S+ from \$PATH.*)$",
+    r"\S+ — /.*\.go:\d+|"  # the YAML host's own stack trace
+    r"(\S+ )?warning: using pulumi-\S+ from \$PATH.*)$",
     re.IGNORECASE,
 )
 ROW = re.compile(r"^ (?:.|\+-|-\+|\+\+|--)?\s+\S+:\S+\s+\S+(?P<status>.*)")

@@ -1,5 +1,6 @@
 //! Turns the selected tests into jobs, in the order in which they start.
 
+use std::cmp::Reverse;
 use std::process::Command;
 use std::time::Duration;
 
@@ -34,7 +35,9 @@ const TYPESCRIPT_PROJECTS: [&str; 2] = ["libraries/typescript", "examples"];
 pub(super) fn jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options: &Options) -> Result<Vec<Job>> {
     let mut schedule = Schedule { project, tools, options, jobs: Vec::new() };
     let cases = suite.binaries().find(|binary| binary.target == END_TO_END);
-    let other_binaries = || suite.binaries().filter(|binary| binary.target != END_TO_END);
+
+    let mut other_binaries: Vec<_> = suite.binaries().filter(|binary| binary.target != END_TO_END).collect();
+    other_binaries.sort_by_key(|binary| Reverse(binary.tests.iter().filter(|test| !test.needs.is_empty()).count()));
 
     if let Some(cases) = cases {
         schedule.add_rust("end-to-end cases", cases, |_| true)?;
@@ -52,10 +55,10 @@ pub(super) fn jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, opti
         schedule.add_typescript()?;
     }
 
-    for binary in other_binaries() {
+    for binary in &other_binaries {
         schedule.add_rust(&format!("{} with tools", binary.label()), binary, |test| !test.needs.is_empty())?;
     }
-    for binary in other_binaries() {
+    for binary in &other_binaries {
         schedule.add_rust(&binary.label(), binary, |test| test.needs.is_empty())?;
     }
 

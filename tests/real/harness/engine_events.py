@@ -29,7 +29,7 @@ def outcome(ok: bool, events: list[Any], stderr: str, *, previews: bool) -> Outc
     ]
     return Outcome(
         ok,
-        "".join(dict.fromkeys(messages)) + stderr,
+        "".join(dict.fromkeys(messages)) + re.sub(r"(?m)^warning: using \S+ from \$PATH.*\n", "", stderr),
         planned=actions(_operations(previewed)),
         completed=_operations(completed),
         events=events,

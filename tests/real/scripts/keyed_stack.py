@@ -19,6 +19,10 @@ from scripts.terraform_host import TerraformHost
 
 TENANTS = ("a", "b")
 
+STACKS = ("terraform-package", "terraform-generic", "pulumi-package", "pulumi-generic")
+# The other two stacks run a row under each tool and with each provider.
+SLOW_STACKS = ("terraform-generic", "pulumi-package")
+
 _GENERIC_ADDRESS = "example.test/test/denobridge"
 _ALL = {"all": True}
 _CONFIG = {"properties": {"tenant": {"type": "string"}}}

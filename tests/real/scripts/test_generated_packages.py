@@ -69,7 +69,9 @@ VAULT_VALUES = {
     "sys_quota_rate_limit": ({"path": "secret/", "rate": 1000}, {"path": "secret/", "rate": 2000, "interval": "2"}),
 }
 
+# In CI, `test_values.py` guards the updates of generated packages. These tests repeat that with large APIs.
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.parametrize("host", ["terraform"], indirect=True),
     pytest.mark.warns(
         "not exercised", "a create with(out the| another)", "an update of other props", "partly verified"
@@ -123,8 +125,6 @@ def program(org, text):
     }
 
 
-# This repeats the next test with a larger API.
-@pytest.mark.slow
 def test_gitea_package_erases_no_field(session, host):
     gitea = session.shared(Gitea)
     url = f"http://127.0.0.1:{gitea.port}"
@@ -151,7 +151,6 @@ def test_gitea_package_erases_no_field(session, host):
     host.destroy().check()
 
 
-@pytest.mark.guard
 def test_vault_package_erases_no_field(session, host):
     vault = session.shared(Vault)
     host.workspace.env |= {"SAFE_URL": f"http://127.0.0.1:{vault.port}/v1", "SAFE_TOKEN": TOKEN}

@@ -12,7 +12,7 @@ from harness.workspace import Workspace
 
 from scripts import shared_rows
 from scripts.file_package import printed
-from scripts.keyed_stack import Item, Stack, table_row
+from scripts.keyed_stack import SLOW_STACKS, STACKS, Item, Stack, table_row
 
 # The server's PUT overwrites. Files named `.FAULT` switch its faults on.
 CLIENT = """\
@@ -432,7 +432,7 @@ ROWS = [table_row(row, warnings) for row, warnings in TABLE.items()]
 PULUMI_ROWS = (update_of_a_deleted_object_is_refused, failed_delete_keeps_the_object)
 
 
-@pytest.fixture(scope="module", params=["terraform-package", "terraform-generic", "pulumi-package", "pulumi-generic"])
+@pytest.fixture(scope="module", params=STACKS)
 def stack(request, session):
     tool, provider = request.param.split("-")
     with Workspace(session, []) as workspace:
@@ -441,6 +441,7 @@ def stack(request, session):
 
 
 @pytest.mark.parametrize("row", ROWS)
+@pytest.mark.slow_variants(*SLOW_STACKS)
 def test_table(stack, row):
     stack.reset()
     stack.install(scripts())

@@ -218,7 +218,7 @@ def test_edits_keep_objects(host, seeds, rounds):
 
 
 @pytest.mark.guard
-@pytest.mark.slow_variants("opentofu")
+@pytest.mark.slow_variants("opentofu", "terraform-False", "pulumi-False")
 @pytest.mark.parametrize("reads", [True, False])
 def test_variable_replaces_edit_of_script(host, reads):
     script = Script("member", "Member", ".optional()", reads=reads)

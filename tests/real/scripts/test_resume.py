@@ -15,7 +15,7 @@ from harness.workspace import Workspace
 from scripts import shared_rows
 from scripts.file_package import install, printed
 from scripts.host import Instance
-from scripts.keyed_stack import Item, Stack, table_row
+from scripts.keyed_stack import SLOW_STACKS, STACKS, Item, Stack, table_row
 from scripts.test_http import serve
 
 # Pulumi reports the creates that it was running when it was killed.
@@ -659,7 +659,7 @@ TABLE = {
 ROWS = [table_row(row, warnings) for row, warnings in TABLE.items()]
 
 
-@pytest.fixture(scope="module", params=["terraform-package", "terraform-generic", "pulumi-package", "pulumi-generic"])
+@pytest.fixture(scope="module", params=STACKS)
 def stack(request, session):
     tool, provider = request.param.split("-")
     with KillableWorkspace(session, []) as workspace:
@@ -671,6 +671,7 @@ def stack(request, session):
 
 
 @pytest.mark.parametrize("row", ROWS)
+@pytest.mark.slow_variants(*SLOW_STACKS)
 def test_table(stack, row):
     stack.reset()
 

@@ -403,7 +403,8 @@ def api():
 
 def install(host, api, scripts):
     manifest = {"name": "ci", "version": "1.0.0", "edition": 3, "permissions": {"*": ["net=127.0.0.1"]}}
-    (host.package / "denobridge.json").write_text(json.dumps(manifest))
+    # Nine processes would take most of each command's time.
+    (host.package / "denobridge.json").write_text(json.dumps(manifest | {"process": "shared"}))
 
     for (kind, script), (schema, fields) in itertools.product(scripts.items(), SCHEMAS.items()):
         source = PROPS.replace("FIELDS", fields) + script.replace("URL", api.url)

@@ -33,8 +33,7 @@ def pytest_pycollect_makeitem() -> Generator[None, Any, Any]:
 
     guards: dict[str, list[pytest.Function]] = {}
     for variant in variants:
-        slow = variant.get_closest_marker("slow_variants")
-        if slow and _id(variant).startswith(slow.args):
+        if any(_id(variant).startswith(marker.args) for marker in variant.iter_markers("slow_variants")):
             variant.add_marker(pytest.mark.slow)
 
         if guard := variant.get_closest_marker("guard"):
@@ -46,14 +45,30 @@ def pytest_pycollect_makeitem() -> Generator[None, Any, Any]:
     return collected
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """Fails a guard that skips itself, which the collection cannot see."""
+    report = yield
+
+    if report.skipped and item.get_closest_marker("guard") and _is_in_ci(item):
+        report.outcome = "failed"
+        report.longrepr = "a guard must not skip itself"
+
+    return report
+
+
+def _is_in_ci(item: pytest.Item) -> bool:
+    return not any(marker.name in _NOT_IN_CI for marker in item.iter_markers())
+
+
 def _ensure_in_ci(name: str, variants: list[pytest.Function]) -> None:
-    in_ci = [variant for variant in variants if not any(mark.name in _NOT_IN_CI for mark in variant.iter_markers())]
+    in_ci = [variant for variant in variants if _is_in_ci(variant)]
     missing = sorted(_tools(variants) - _tools(in_ci))
     if in_ci and not missing:
         return
 
     tools = f" under {' and '.join(missing)}" if missing else ""
-    hint = "hint: a guard needs one variant for each tool that is neither slow nor skipped"
+    hint = f"hint: for each tool, a guard needs a variant without the markers {', '.join(sorted(_NOT_IN_CI))}"
     raise pytest.Collector.CollectError(f"CI does not run the guard `{name}`{tools}\n{hint}")
 
 

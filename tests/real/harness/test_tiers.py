@@ -16,23 +16,23 @@ ROWS = """@pytest.mark.parametrize("row", [
 GUARD = "@pytest.mark.guard"
 
 
-def collect(folder, decorators, parameters="host", selection=""):
-    (folder / "test_a.py").write_text("\n".join(["import pytest", *decorators, f"def test_a({parameters}): pass\n"]))
-    command = [sys.executable, "-m", "pytest", "-p", "tiers", "-q", "--collect-only", "-m", "not slow"]
+def run(folder, decorators, parameters="host", selection="", body="pass"):
+    (folder / "test_a.py").write_text("\n".join(["import pytest", *decorators, f"def test_a({parameters}): {body}\n"]))
+    command = [sys.executable, "-m", "pytest", "-p", "tiers", "-v", "-m", "not slow"]
     env = os.environ | {"PYTHONPATH": str(ROOT / "tests/sandbox"), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
 
     return subprocess.run([*command, f"test_a.py{selection}"], cwd=folder, env=env, capture_output=True, text=True)
 
 
 def test_guard_may_have_slow_variants(tmp_path):
-    result = collect(tmp_path, [GUARD, HOSTS, '@pytest.mark.slow_variants("opentofu")'])
+    result = run(tmp_path, [GUARD, HOSTS, '@pytest.mark.slow_variants("opentofu")'])
 
     assert result.returncode == 0
     assert "test_a[pulumi]" in result.stdout and "opentofu" not in result.stdout
 
 
 def test_one_variant_of_a_guard_can_be_selected(tmp_path):
-    result = collect(tmp_path, [GUARD, HOSTS, '@pytest.mark.slow_variants("opentofu")'], selection="::test_a[opentofu]")
+    result = run(tmp_path, [GUARD, HOSTS, '@pytest.mark.slow_variants("opentofu")'], selection="::test_a[opentofu]")
 
     assert result.returncode == pytest.ExitCode.NO_TESTS_COLLECTED
 
@@ -48,7 +48,14 @@ def test_one_variant_of_a_guard_can_be_selected(tmp_path):
     ids=["slow", "skipped", "slow tool", "slow row"],
 )
 def test_guard_outside_ci_fails_the_collection(tmp_path, decorators, parameters, error):
-    result = collect(tmp_path, decorators, parameters)
+    result = run(tmp_path, decorators, parameters)
 
     assert result.returncode == pytest.ExitCode.INTERRUPTED
     assert f"CI does not run the guard {error}" in result.stdout
+
+
+def test_guard_that_skips_itself_fails(tmp_path):
+    result = run(tmp_path, [GUARD], "", body="pytest.skip()")
+
+    assert result.returncode == pytest.ExitCode.TESTS_FAILED
+    assert "a guard must not skip itself" in result.stdout

@@ -320,8 +320,8 @@ def test_preview_leaves_the_decision_only_on_request(open_project):
     assert project.run("pulumi", "preview", flags=["--decide-at-apply"]).returncode == 0
 
 
-@pytest.mark.guard
-@pytest.mark.slow_variants("tofu")
+# This repeats `test_unknown_value_is_checked_in_one_run` with the AWS provider.
+@pytest.mark.slow
 @pytest.mark.parametrize("program", ["terraform", "tofu"])
 def test_bucket_policy_names_its_bucket(session, program):
     with Workspace(session, ["aws_s3_bucket"]) as workspace:

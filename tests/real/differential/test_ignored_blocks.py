@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from random import Random
 
 import pytest
+
 from harness.config import Resource
 from harness.pulumi import Pulumi
 from harness.servers.kubernetes import CORE

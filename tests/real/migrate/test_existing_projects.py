@@ -3,11 +3,11 @@
 import json
 
 import pytest
+
 from discovery.importer import Importer
 from harness.servers.state_services import PulumiCloud, TerraformService
 from harness.servers.vault import TOKEN, Vault
 from harness.session import Session
-
 from migrate.tools import CLEAN_PREVIEW, EVERYTHING, changed
 
 PROJECT = "name: app\nruntime: yaml\n"

@@ -6,6 +6,7 @@ import re
 from random import Random
 
 import pytest
+
 from harness.sandbox import tool
 
 HOSTS = ("terraform", "tofu", "pulumi")

@@ -5,6 +5,7 @@ import re
 import shutil
 
 import pytest
+
 from harness.sandbox import ROOT, denobridge_binary, tool
 
 GUIDE = (ROOT / "docs/guides/enforce-a-policy.md").read_text()

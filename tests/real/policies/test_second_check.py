@@ -3,11 +3,11 @@
 import json
 
 import pytest
+
 from harness.config import PROVIDER_SETTINGS
 from harness.sandbox import provider_binary, tool, write_cli_config
 from harness.servers.moto import Moto
 from harness.workspace import Workspace
-
 from policies.conftest import TerraformProject
 
 POLICY = """

@@ -1,6 +1,7 @@
 """Allowed Pulumi updates of a real server under a hard policy."""
 
 import pytest
+
 from harness.servers.vault import Vault
 
 

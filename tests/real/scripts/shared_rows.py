@@ -10,7 +10,6 @@ from functools import cache
 
 from harness import printed_warnings
 from harness.outcome import Outcome
-
 from scripts.keyed_stack import Stack
 
 type Command = Callable[[Stack], Outcome]

@@ -8,8 +8,8 @@ from dataclasses import replace
 from urllib.parse import quote, unquote
 
 import pytest
-from harness.workspace import Workspace
 
+from harness.workspace import Workspace
 from scripts import shared_rows
 from scripts.file_package import printed
 from scripts.keyed_stack import SLOW_STACKS, STACKS, Item, Stack, table_row

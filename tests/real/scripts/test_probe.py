@@ -3,9 +3,9 @@
 import json
 
 import pytest
+
 from harness.sandbox import denobridge_binary
 from harness.workspace import Workspace
-
 from scripts.host import write_package
 from scripts.quirky_api import serve
 

@@ -11,9 +11,9 @@ from itertools import cycle, pairwise
 from random import Random
 
 import pytest
+
 from harness.printed_warnings import take_unexpected
 from harness.sandbox import tool
-
 from scripts.conftest import HOSTS
 from scripts.host import Instance
 from scripts.pulumi_host import PulumiHost

@@ -3,9 +3,9 @@
 import json
 
 import pytest
+
 from harness import terraform
 from harness.sandbox import denobridge_binary
-
 from scripts.file_package import install, load, printed, save, write
 from scripts.host import Instance, Output
 from scripts.pulumi_host import PulumiHost

@@ -9,9 +9,9 @@ import time
 from contextlib import contextmanager, suppress
 
 import pytest
+
 from harness.sandbox import TIMEOUT_SECONDS
 from harness.workspace import Workspace
-
 from scripts import shared_rows
 from scripts.file_package import install, printed
 from scripts.host import Instance

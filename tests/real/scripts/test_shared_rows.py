@@ -1,9 +1,9 @@
 """Rows that share a stack run each command once, and fail under their own names."""
 
 import pytest
+
 from harness import printed_warnings
 from harness.outcome import Outcome
-
 from scripts import shared_rows
 
 

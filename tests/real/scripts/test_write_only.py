@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from enum import Enum
 
 import pytest
+
 from harness.config import resource
 from harness.sandbox import ROOT
 from harness.terraform import Terraform
 from harness.workspace import Workspace
-
 from scripts.host import Instance, Variable
 from scripts.pulumi_host import PulumiHost
 from scripts.terraform_host import TerraformHost

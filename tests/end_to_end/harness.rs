@@ -170,6 +170,8 @@ fn output_filters() -> Result<Vec<(Regex, &'static str)>> {
         (TIMING_LINE_PATTERN, ""),
         // Pulumi downloads its YAML host, unless it finds one on PATH.
         (r"(?m)^ *warning: using pulumi-language-yaml from \$PATH.*\n", ""),
+        // The stack trace of a YAML program is that of the host.
+        (r"(?m)^ +\S+ — /.*\.go:[0-9]+\n", ""),
         (r"after [0-9]+(\.[0-9]+)?m?[0-9]*s", "after [TIME]"),
         (r"\([0-9]+(\.[0-9]+)?s\)", "([TIME])"),
         (r"Duration: [0-9ms]+", "Duration: [TIME]"),
